@@ -25,7 +25,6 @@ export {
   type Mistake,
   mayBeToken,
   type ReplayedHold,
-  SATURATED_SHARE,
   SECOND_COMMAND_MS,
   type SentArgument,
   type SentCommand,

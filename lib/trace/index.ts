@@ -1,11 +1,11 @@
 // lib/trace: from the commands that MONITOR prints to a finding. See README.md.
 
 export { listOmissions, toAnswer } from "./answer/answer";
+export { disproves, listConclusions, type TracedConclusion } from "./answer/conclusions";
 export { toTimeline } from "./answer/lanes";
-export { listConclusions, listJoinedFindings, listNotes } from "./answer/released";
 export { listClients } from "./answer/rows";
-export { isComplete, summarize } from "./answer/summary";
+export { summarize } from "./answer/summary";
 export { concealFinding, listFindings, selectFindings, wordFinding } from "./find/find";
 export type { Finding, TraceFacts } from "./find/finding";
-export { findLastKey } from "./find/tests/totals";
+export { findLastKey } from "./find/tests/commands";
 export { joinAttempts } from "./join/join";

@@ -47,14 +47,13 @@ export interface TracedKey extends KeyTraceSummary {
   readonly reading: KeyReading | null;
   readonly clients: readonly (KeyUser & { readonly name: string | null })[];
   readonly commands: readonly (CommandRow & { readonly name: string | null })[];
+  readonly seen: NodeCommands;
 }
 
 export type TraceAnswer =
   | {
       readonly kind: "traced";
       readonly keys: readonly TracedKey[];
-      /** Null for a trace of all keys. */
-      readonly seen: NodeCommands | null;
       readonly otherTraffic: OtherTraffic | null;
       readonly endedBy: MonitorEnd;
       readonly durationMs: number;
@@ -110,7 +109,6 @@ export async function trace(
     readBefore,
     mayBeStale: (at) => readBefore(at)?.value !== atStart?.reading.value,
     keepsValues: request.keepsValues,
-    findName,
     showsScripts: () => readers.some(({ showsScripts }) => showsScripts),
   });
   const addNames = (rows: readonly CommandRow[]): TracedKey["commands"] =>
@@ -218,24 +216,24 @@ export async function trace(
   const { endedBy } = ended.find((result) => result.endedBy !== "duration") ?? shortest;
   // The commands' times count from when MONITOR was sent, and the duration from its confirmation.
   const endMs = confirmedAt - startedAt + durationMs;
+  // A server that hangs or falls behind has sent nothing since its last line.
+  const isComplete = endedBy === "duration" || endedBy === "cancelled";
+  const until = isComplete ? confirmedAt + durationMs : startedAt + (readers[0]?.lastAt ?? 0);
+  const period = { from: confirmedAt, until, isComplete };
   const keys = followed.map(({ resource, field, trace: keyTrace }, index): TracedKey => {
     const reading = answer.kind === "readings" ? (answer.readings[index] ?? null) : null;
     const story = keyTrace.summarize(reading, field !== null, endMs);
     const clients = story.clients.map((user) => ({ ...user, name: findName(user.address) }));
-    return { ...story, resource, field, reading, clients, commands: addNames(story.commands) };
+    const seen = describeSeen(story.lockCommands, period, startedAt, endMs);
+    return { ...story, resource, field, reading, clients, commands: addNames(story.commands), seen };
   });
   if (keys.some(({ clients }) => clients.some(({ address }) => address.startsWith("unix:"))))
     notes.push("Connections over a Unix socket share one address, so they cannot be told apart.");
   // By default, a server limits MONITOR's output buffer only for a subscriber. So a trace that could not subscribe is a
   // risk, even if `checkMonitorBuffer` found none.
   const risks = ended.flatMap(({ risk, isSubscribed }) => risk ?? (isSubscribed ? [] : NOT_SUBSCRIBED));
-  // A server that hangs or falls behind has sent nothing since its last line.
-  const isComplete = endedBy === "duration" || endedBy === "cancelled";
-  const until = isComplete ? confirmedAt + durationMs : startedAt + (readers[0]?.lastAt ?? 0);
-  const period = { from: confirmedAt, until, isComplete };
   return {
     kind: "traced",
-    seen: requested && keys[0] ? describeSeen(keys[0].lockCommands, period, startedAt, endMs) : null,
     missesScripts,
     risks,
     keys,

@@ -2,8 +2,8 @@
 
 import { countOf, describeHolderSearch, type TraceAnswer } from "@/lib/contract";
 import { selectFindings, wordFinding } from "../find/find";
-import { type Finding, isJoined, type TraceFacts } from "../find/finding";
-import { findLastKey, isQueue } from "../find/tests/totals";
+import type { Finding, TraceFacts } from "../find/finding";
+import { findLastKey, isQueue } from "../find/tests/commands";
 import { formatMs } from "../join/measures";
 import { CLIENTS_MAX } from "./rows";
 import { summarize } from "./summary";
@@ -22,7 +22,7 @@ export function toAnswer(facts: TraceFacts, found: readonly Finding[], warnings:
     isData || findLastKey(join, node) !== "held" ? [] : totals.clients.filter(({ role }) => role === "holder");
   const search = describeHolderSearch(holders);
   // Several connections with one key may be two leaders, which only their processes show.
-  const isSearchNeeded = holders.length > 1 && hasSummary && !isJoined(join);
+  const isSearchNeeded = holders.length > 1 && hasSummary && join.nodes.length === 1;
   return {
     findings,
     summary: hasSummary ? summarize(facts, found) : null,
@@ -35,14 +35,14 @@ export function toAnswer(facts: TraceFacts, found: readonly Finding[], warnings:
 
 /** What the table leaves out. */
 export function listOmissions({ join, node }: TraceFacts, found: readonly Finding[]): string[] {
-  const listed = found.flatMap(({ kind, databases = [] }) => (kind === "databases_as_nodes" ? databases : []));
+  const listed = found.flatMap(({ kind, databases = [] }) => (kind.startsWith("databases") ? databases : []));
   return [
     join.clients.length === 0 &&
-      isJoined(join) &&
+      join.nodes.filter(({ period }) => period !== null).length > 1 &&
       `No attempt was recognized on any traced node. Other commands are listed only for node ${node}.`,
     ...Array.from(
       join.otherDatabases,
-      ([database, count]) =>
+      ([database, { length: count }]) =>
         !listed.includes(database) &&
         `Database ${database} got ${countOf(count, "command")} on this name, with other tokens. Its clients do not exclude those above, and may belong to another application.`,
     ),
@@ -55,8 +55,7 @@ export function listOmissions({ join, node }: TraceFacts, found: readonly Findin
 
 function listDetails({ join, totals }: TraceFacts): string[] {
   const inferred = join.clients.flatMap(({ isInferred, label }) => (isInferred ? label : [])).slice(0, CLIENTS_MAX);
-  const changes = totals?.steps.filter(({ kind }) => kind === "acquired" || kind === "deleted") ?? [];
-  const hasChangedHands = !isJoined(join) && new Set(changes.map(({ address }) => address)).size > 1;
+  const hasChangedHands = join.holds.length > 1 && join.nodes.length === 1;
   return [
     inferred.length > 0 &&
       `The join is inferred from host, thread and time for ${inferred.join(", ")}, whose values repeat or differ by node.`,

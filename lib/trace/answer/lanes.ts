@@ -4,9 +4,9 @@ import { groupedBy, type TraceMark, type TraceTimeline } from "@/lib/contract";
 import { quorumOf } from "@/lib/engine/core";
 import type { TraceFacts } from "../find/finding";
 import { nameOwner } from "../find/tests/each-client";
-import { findDeletions, findEnd, findOverlaps } from "../find/tests/holders";
 import type { Join } from "../join/join";
 import type { JoinedHold, JudgedRound } from "../join/outcomes";
+import { findEnd, findUseAfter, isProof } from "../join/overlaps";
 import { listDone } from "../join/rounds";
 import { CLOCK_ERROR_MS } from "../join/timeline";
 import { CLIENTS_MAX } from "./rows";
@@ -45,7 +45,8 @@ export function toTimeline(facts: TraceFacts, toUnixTime: (at: number) => number
 
 function listMarks(facts: TraceFacts): Mark[] {
   const { join } = facts;
-  const [overlaps, deletions] = [findOverlaps(facts), findDeletions(facts)];
+  const overlaps = join.overlaps.filter(({ isProven }) => isProven);
+  const deletions = join.deletions.filter(({ level }) => level !== "guess");
   const seconds = new Set(overlaps.map(({ second }) => second));
   const harmed = new Set([...overlaps.map(({ first }) => first), ...deletions.map(({ hold }) => hold)]);
   const deleting = new Set(deletions.map(({ round }) => round));
@@ -74,12 +75,10 @@ function findEndOfKeys({ keys }: JoinedHold, { nodes }: Join): number {
   return ends[(ends.length >= quorum ? quorum : quorumOf(ends.length || 1)) - 1] ?? Number.NEGATIVE_INFINITY;
 }
 
-/** Only a command with the token shows that the holder still counted on the lock. An untraced node may have its key. */
-function isUsedAfter({ uses, token, outcome }: JoinedHold, time: number, { nodes }: Join): boolean {
-  const hasToken = ({ commands }: JudgedRound): boolean =>
-    [...commands.values()].some(({ values }) => values.includes(token));
-  const isKnown = outcome === "quorum" && nodes.every(({ isTracedThroughout }) => isTracedThroughout);
-  return isKnown && uses.some((use) => use.at > time + CLOCK_ERROR_MS && hasToken(use));
+/** Whether the holder still counted on the lock. An untraced node may have its key. */
+function isUsedAfter(hold: JoinedHold, time: number, { nodes }: Join): boolean {
+  const isKnown = hold.outcome === "quorum" && nodes.every(({ isTracedThroughout }) => isTracedThroughout);
+  return isKnown && isProof(findUseAfter(hold, time + CLOCK_ERROR_MS));
 }
 
 function findFailure(round: JudgedRound): TraceMark["kind"] | null {

@@ -3,7 +3,6 @@
 import { countOf, groupedBy, type JoinedRow, type JoinedTrace, joinWithAnd, type TraceCommand } from "@/lib/contract";
 import { distinct, listNames, type TraceFacts } from "../find/finding";
 import { nameOwner } from "../find/tests/each-client";
-import { findDeletions } from "../find/tests/holders";
 import type { Join, JoinedClient } from "../join/join";
 import { formatMs, formatTtl, listDifferentTtls, measureDelays, measureKeptMs } from "../join/measures";
 import { findObstacles } from "../join/obstacles";
@@ -25,9 +24,9 @@ export interface RowSetup {
 
 /** The busiest clients, in the order of their labels. */
 export function listClients(setup: RowSetup): JoinedTrace["clients"] {
-  const { clients } = setup.facts.join;
+  const { clients, deletions } = setup.facts.join;
   const listed = clients.toSorted((a, b) => b.rounds.length - a.rounds.length).slice(0, CLIENTS_MAX);
-  const victims = new Map(findDeletions(setup.facts).map(({ round, hold }) => [round, hold]));
+  const victims = new Map(deletions.flatMap(({ round, hold, level }) => (level === "guess" ? [] : [[round, hold]])));
   return clients
     .filter((client) => listed.includes(client))
     .map((client) => {

@@ -3,13 +3,29 @@
 import { capitalize, countOf } from "@/lib/contract";
 import { distinct, type Finding, listNames, nameNodes, type TraceFacts } from "../find/finding";
 import { hasFailed, listRounds, nameOwner } from "../find/tests/each-client";
-import { findEnd } from "../find/tests/holders";
 import type { Join } from "../join/join";
 import type { JoinedHold } from "../join/outcomes";
+import { findEnd } from "../join/overlaps";
 import { CLOCK_ERROR_MS } from "../join/timeline";
 
-const UNFOLLOWED = ["counter", "overwrites", "uncertain"];
-const MAY_OVERLAP = [...UNFOLLOWED, "unchecked_delete", "late_holder", "shortened_ttl"];
+const UNFOLLOWED = ["counter", "uncertain"];
+/** A command this early may belong to an attempt from before the trace. */
+const EDGE_MS = 100;
+
+/** Why holds may have overlapped although none is proven to, as a clause; null if each ended before the next began. */
+export function findDoubt({ join }: TraceFacts): string | null {
+  const doubts = join.clients.flatMap(({ rounds }) =>
+    rounds.flatMap(({ at, doubt, hold }) => (hold === undefined && at < join.from + EDGE_MS ? [] : (doubt ?? []))),
+  );
+  const isOpen = ({ isReleased, keys }: JoinedHold): boolean =>
+    !isReleased && !keys.some(({ hasLastTtl, isTakenOver }) => hasLastTtl || isTakenOver);
+  const open = join.holds.filter((hold, index) => isOpen(hold) && join.holds[index + 1] !== undefined).length;
+  if (doubts.includes("unnamed")) return "unnamed connections of one host cannot be told apart";
+  if (open > 0) return `${countOf(open, "hold")} had no release by its holder before the next began`;
+  if (doubts.length > 0) return "some commands may belong to another hold";
+  if (join.otherDatabases.size > 0) return "the name is also used in another database";
+  return join.overlaps.length + join.deletions.length > 0 ? "a holder lost its keys, or shared the lock" : null;
+}
 
 /** Whether the trace saw every node for its whole duration, and could infer the effect of each command. */
 export function isComplete({ join, totals }: TraceFacts, findings: readonly Finding[]): boolean {
@@ -22,7 +38,9 @@ export function isComplete({ join, totals }: TraceFacts, findings: readonly Find
 export function summarize(facts: TraceFacts, findings: readonly Finding[]): string {
   const { join } = facts;
   const attempts = join.clients.flatMap((client) => listRounds(client, "attempt"));
-  const isHealthy = findings.every(({ kind, level }) => level !== "harm" && !MAY_OVERLAP.includes(kind));
+  const doubt = findDoubt(facts);
+  const isHarmless = findings.every(({ level }) => level !== "harm");
+  const isHealthy = isHarmless && doubt === null && !findings.some(({ kind }) => UNFOLLOWED.includes(kind));
   const refused = join.clients.filter((client) => listRounds(client, "attempt").some(hasFailed));
   const refusals = attempts.filter(hasFailed).length;
   const unknown = attempts.filter(({ outcome }) => outcome === "unknown").length;
@@ -42,6 +60,7 @@ export function summarize(facts: TraceFacts, findings: readonly Finding[]): stri
     unknown > 0 &&
       `Without ${nameNodes(untraced)}, it is unknown whether ${countOf(unknown, unknown < attempts.length ? "other attempt" : "attempt")} had a quorum.`,
     acquired.length > 0 && isExclusive && isComplete(facts, findings) && "No overlap was seen.",
+    acquired.length > 0 && isHarmless && doubt !== null && `Whether holds overlapped is unknown: ${doubt}.`,
   ];
   return sentences.filter(Boolean).join(" ") || "No attempt to acquire the lock was seen.";
 }

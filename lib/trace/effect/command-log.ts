@@ -1,30 +1,36 @@
-// What a trace of one key has beyond a trace of all keys: the list of commands, and the mistakes that only it shows.
+// The commands on one key: for the join, and in a trace of that key alone also as rows.
 
 import { isInvalid, type KeyUse } from "../parse/key-uses";
 import type { SentCall } from "../parse/sent-call";
 import { inferEffect } from "./command-effect";
 import { CommandRows } from "./command-rows";
 import type { Change } from "./key-model";
-import { LockCommands } from "./lock-commands";
-import { MismatchedReleaseFinder } from "./mistakes/mismatched-releases";
-import { UnconditionalWriteFinder } from "./mistakes/unconditional-writes";
-import { ReleaseScripts } from "./release-scripts";
+import { COMMAND_BYTES, LockCommands } from "./lock-commands";
+import { MismatchedReleaseFinder } from "./mismatched-releases";
+import type { ReleaseScripts } from "./release-scripts";
 
 export class CommandLog {
   readonly rows = new CommandRows();
   readonly lockCommands = new LockCommands();
   readonly releaseScripts: ReleaseScripts;
-  readonly writes = new UnconditionalWriteFinder();
   readonly releases = new MismatchedReleaseFinder();
+  readonly #hasRows: boolean;
 
-  constructor(releaseScripts: ReleaseScripts = new ReleaseScripts()) {
+  /** @param hasRows false if the calls lack their arguments */
+  constructor(releaseScripts: ReleaseScripts, hasRows = true) {
     this.releaseScripts = releaseScripts;
+    this.#hasRows = hasRows;
+  }
+
+  /** An estimate of its memory. */
+  get bytes(): number {
+    return this.rows.bytes + COMMAND_BYTES * this.lockCommands.list.length;
   }
 
   /** @param change undefined for a script that did not run */
   add(use: KeyUse, sent: SentCall, change: Change | undefined): void {
     if (change === undefined || isInvalid(use)) {
-      this.rows.add({ use, sent, effect: isInvalid(use) ? { kind: "invalid" } : null, value: undefined });
+      if (this.#hasRows) this.rows.add({ use, sent, effect: isInvalid(use) ? { kind: "invalid" } : null, value: undefined });
       return;
     }
     const isRelease =
@@ -32,9 +38,9 @@ export class CommandLog {
       use.effects.some(({ kind, only }) => kind === "delete" && typeof only === "string");
     const listed = Object.assign(change, { sent, isRelease });
     const command = Object.assign(listed, { effect: inferEffect(listed) });
-    this.rows.add(command);
     this.lockCommands.add(command);
-    this.writes.add(command);
+    if (!this.#hasRows) return;
+    this.rows.add(command);
     this.releases.add(command);
   }
 }

@@ -11,7 +11,7 @@ export { KeyModel, type ReplayedHold, type Step as KeyStep } from "./key-model";
 export { KeyRoles, listCompared, SECOND_COMMAND_MS } from "./key-roles";
 export type { KeyTraceSummary, KeyUser } from "./key-trace";
 export type { CommandRole, LockCommand, LockCommands } from "./lock-commands";
-export { type Mistake, SATURATED_SHARE } from "./mistakes/mistakes";
+export type { Mistake } from "./mistakes";
 export { type DatabaseCommands, OtherDatabases } from "./other-databases";
 export type { OtherLock } from "./other-locks";
 export { toHost } from "./same-holder";

@@ -30,14 +30,8 @@ export interface ReplayedHold {
   isDeleted: boolean;
   /** It was passed on with the engine's `takeOver`, which also counts as its deletion. */
   isTakenOver?: true;
-  /** The next hold began although this one was not released: it expired, or another holder overwrote it. */
-  isLapsed: boolean;
   /** Its holder released it by setting a last TTL, or may have before the trace. Its expiry is then no fault. */
   lastTtl?: "set" | "possible" | undefined;
-  /** The previous hold has `isLapsed` set. */
-  followsLapse: boolean;
-  /** The connection whose write replaced or created the key, also if that did not count as an acquire. */
-  writer?: string;
   readonly values: Set<string>;
   /** The connections that acquired or renewed it. */
   readonly addresses: Set<string>;
@@ -60,6 +54,8 @@ export interface Change {
   readonly use: KeyUse;
   /** The hold before the use; undefined if the key was absent, or `isStateKnown` is false. */
   readonly held: ReplayedHold | undefined;
+  /** The latest hold after the use. */
+  readonly after: ReplayedHold | undefined;
   /** The value or only member that the hold had then, if known. */
   readonly value: string | undefined;
   readonly isStateKnown: boolean;
@@ -68,15 +64,6 @@ export interface Change {
   /** After the use, its connection counts as the holder's. */
   readonly isByHolder: boolean;
   readonly steps: readonly Step[];
-}
-
-/** Totals over the holds replayed so far. */
-export interface HoldTotals {
-  readonly count: number;
-  readonly heldMs: number;
-  readonly expired: number;
-  /** The number of holds that ended with neither a deletion nor an expiry. */
-  readonly displaced: number;
 }
 
 /** Within this time of an expiry, the model cannot tell whether the key was still there. */
@@ -166,11 +153,9 @@ export class KeyModel {
   lateTtls = 0;
   /** A write had an effect that the model cannot infer. */
   hasUnknownWrite = false;
-  /** Some holder released by setting a last TTL. */
-  hasLastTtl = false;
+  hasDisplacedHold = false;
   /** True from an unknown write until the traffic shows the state of the key again. */
   #isUnsure = false;
-  #earlier: HoldTotals = { count: 0, heldMs: 0, expired: 0, displaced: 0 };
   #steps: Step[] = [];
   #outcomes: ReadonlyMap<Effect, boolean> = new Map();
   /** Scripts that have acquired the key. */
@@ -219,18 +204,6 @@ export class KeyModel {
     return this.#steps.splice(0);
   }
 
-  sumHolds(at: number): HoldTotals {
-    if (this.latest === undefined) return this.#earlier;
-    const { from, until, isDeleted, lastTtl } = this.latest;
-    const { count, heldMs, expired, displaced } = this.#earlier;
-    return {
-      count: count + 1,
-      heldMs: heldMs + Math.max(0, Math.min(until, at) - from),
-      expired: expired + Number(!isDeleted && lastTtl === undefined && until <= at),
-      displaced,
-    };
-  }
-
   /**
    * Drops the references to a hold whose late releases and renewals no longer matter. Its values stay known, so that
    * such commands are not mistaken for refusals.
@@ -258,7 +231,7 @@ export class KeyModel {
     const steps = this.#steps.slice(this.#steps.findLastIndex((step) => step.use !== use) + 1);
     const ttlChange = held === undefined ? null : compareTtls((expiry ?? NEVER) - use.at, held.until - use.at);
     const isByHolder = this.latest?.addresses.has(use.address) === true;
-    return { use, held, value, isStateKnown, ttlChange, isByHolder, steps };
+    return { use, held, after: this.latest, value, isStateKnown, ttlChange, isByHolder, steps };
   }
 
   #apply(use: KeyUse): void {
@@ -290,7 +263,6 @@ export class KeyModel {
     // After a write with an unknown result, the model forgets the key's state. It cannot compute a digest, so a command
     // with one is such a write unless it comes from the holder's connection.
     if (kind === "unknown" || (only === true && held && !held.addresses.has(use.address))) {
-      this.#earlier = this.sumHolds(use.at);
       if (held) held.until = use.at;
       this.latest = undefined;
       this.#byValue.clear();
@@ -359,7 +331,6 @@ export class KeyModel {
       note("acquired", this.#startByWrite(effect, use, held));
     else if (held && (kind === "expire" || kind === "update")) {
       held.lastTtl = isLastTtl(effect, held, use.at) ? "set" : undefined;
-      this.hasLastTtl ||= held.lastTtl === "set";
       if (kind === "update") {
         held.values.clear();
         held.values.add(value);
@@ -436,16 +407,8 @@ export class KeyModel {
     if (use.script !== null || (isOwn && kind === "write")) note(isOwn && !isClaim ? "renewed" : "acquired", hold);
   }
 
-  /** Starts the hold of a written value. The previous hold has not lapsed if the write may be its heartbeat. */
-  #startByWrite({ value = "", ttlMs, isSwap }: Effect, use: KeyUse, held: ReplayedHold | undefined): ReplayedHold {
-    const hold = this.#startHold(use.at, ttlMs === undefined ? (held?.until ?? NEVER) : use.at + ttlMs, [value]);
-    hold.writer = use.address;
-    const [previous] = held?.values ?? [];
-    if (held && !isSwap && use.script === null && compareHolders(previous, value) !== "different") {
-      held.isLapsed = false;
-      hold.followsLapse = held.followsLapse;
-    }
-    return hold;
+  #startByWrite({ value = "", ttlMs }: Effect, use: KeyUse, held: ReplayedHold | undefined): ReplayedHold {
+    return this.#startHold(use.at, ttlMs === undefined ? (held?.until ?? NEVER) : use.at + ttlMs, [value]);
   }
 
   /**
@@ -510,22 +473,10 @@ export class KeyModel {
   /** Ends the latest hold and starts a new one. */
   #startHold(from: number, until: number, values: readonly string[]): ReplayedHold {
     const before = this.latest;
-    const isDisplaced = this.#findHeld(from) !== undefined && !this.#isNearExpiry(from);
-    if (before !== undefined && !isDisplaced) before.until = Math.min(before.until, from);
-    this.#earlier = { ...this.sumHolds(from), displaced: this.#earlier.displaced + Number(isDisplaced) };
-    if (before !== undefined) {
-      before.until = Math.min(before.until, from);
-      before.isLapsed = !before.isDeleted && (before.lastTtl !== "set" || isDisplaced);
-    }
-    const hold = {
-      from,
-      until,
-      isDeleted: false,
-      isLapsed: false,
-      followsLapse: before?.isLapsed === true,
-      values: new Set(values),
-      addresses: new Set<string>(),
-    };
+    // A hold that ends with neither a deletion nor an expiry was overwritten or evicted.
+    this.hasDisplacedHold ||= this.#findHeld(from) !== undefined && !this.#isNearExpiry(from);
+    if (before !== undefined) before.until = Math.min(before.until, from);
+    const hold = { from, until, isDeleted: false, values: new Set(values), addresses: new Set<string>() };
     for (const value of values) this.#byValue.set(value, hold);
     this.latest = hold;
     this.#isUnsure = false;

@@ -12,10 +12,8 @@ import { type Change, findOutcomes, KeyModel, type Snapshot, type Step } from ".
 import type { KeyReading } from "./key-reading";
 import type { Role } from "./key-roles";
 import { releasesByTtl } from "./library-releases";
-import { LockCommands } from "./lock-commands";
-import { findMistakes, type Mistake, offersSameForm } from "./mistakes/mistakes";
-import { type Deleter, findDeleter } from "./mistakes/mutual-deletes";
-import type { FindName } from "./same-holder";
+import type { LockCommands } from "./lock-commands";
+import { findMistakes, type Mistake, offersSameForm } from "./mistakes";
 import { type Span, StepTotals } from "./step-totals";
 
 /** One connection that used the key during the trace. */
@@ -46,8 +44,6 @@ export interface KeyTraceSummary {
   readonly lockCommands: LockCommands;
   /** The string that was read before the first command, if any. It is secret. */
   readonly valueAtStart: SentValue | null;
-  /** Two connections wrote unconditionally like two holders, even if they may belong to one client. */
-  readonly hasOverwrites: boolean;
   readonly mistakes: readonly Mistake[];
   /** Holders first, then waiters. */
   readonly clients: readonly KeyUser[];
@@ -55,14 +51,6 @@ export interface KeyTraceSummary {
   readonly isTruncated: boolean;
   /** The key existed at the end, and nothing shows that it was acquired or deleted during the trace. */
   readonly hasSameHolder: boolean;
-  /** Who deleted it without a comparison; null if nobody did, or if that is how its library releases. */
-  readonly plainDeleter: Deleter | null;
-  /** Holders that tried to release or renew a lock that had ended without a deletion. */
-  readonly lateHolders: number;
-  /** Holds that ended with their TTL, without a release. */
-  readonly expiries: number;
-  /** A holder released by setting a last TTL, as its library does. */
-  readonly hasLastTtl: boolean;
   /** The key changed in a way that the steps do not explain. */
   readonly isUncertain: boolean;
   /** A command such as INCR was used on the key. Only its reply tells a client whether it was refused. */
@@ -83,7 +71,6 @@ export interface TraceContext {
   mayBeStale?(at: number): boolean;
   /** Whether to keep the first bytes of the key's values. */
   readonly keepsValues?: boolean | undefined;
-  findName?: FindName;
   /** Whether MONITOR prints the commands of scripts. If so, a script without any did not run, as after NOSCRIPT. */
   showsScripts(): boolean;
 }
@@ -125,7 +112,7 @@ interface Pending {
 /** Replays the uses of one key in batches, and keeps only totals and the latest steps and commands. */
 export class KeyTrace {
   readonly #context: TraceContext;
-  readonly #log: CommandLog | null;
+  readonly #log: CommandLog;
   #pending: Pending[] = [];
   #pendingBytes = 0;
   #replayedBytes = 0;
@@ -136,14 +123,14 @@ export class KeyTrace {
   /** A second replay for `listSoFar`, so that the summary can still use later commands and the final reading. */
   #live: KeyTrace | undefined;
 
-  constructor(context: TraceContext, log: CommandLog | null) {
+  constructor(context: TraceContext, log: CommandLog) {
     this.#log = log;
     this.#context = context;
   }
 
   /** An estimate of its memory. */
   get bytes(): number {
-    return this.#pendingBytes + this.#replayedBytes + (this.#log?.rows.bytes ?? 0) + (this.#live?.bytes ?? 0);
+    return this.#pendingBytes + this.#replayedBytes + this.#log.bytes + (this.#live?.bytes ?? 0);
   }
 
   add(use: KeyUse, sent: SentCall | null): void {
@@ -153,15 +140,15 @@ export class KeyTrace {
     this.#pendingBytes += bytes;
     this.#isCounter ||= hasEffect(use, "count");
     if (this.#pendingBytes < PENDING_BYTES_MAX) return;
-    const { totals } = this.#replayShare(0.5, UNKNOWN_KEY, use.at);
+    this.#replayShare(0.5, UNKNOWN_KEY, use.at);
     this.#pendingBytes = this.#pending.reduce((sum, each) => sum + each.bytes, 0);
-    this.#replayedBytes = totals.deletes.window.reduce((sum, step) => sum + estimateBytes(step.use), MODEL_BYTES);
+    this.#replayedBytes = MODEL_BYTES;
   }
 
   /** The commands of a running trace. The summary may infer other effects for them. */
   listSoFar(): ListedCommands {
     if (this.#live === undefined && this.#replay === undefined) {
-      this.#live = new KeyTrace(this.#context, new CommandLog(this.#log?.releaseScripts));
+      this.#live = new KeyTrace(this.#context, new CommandLog(this.#log.releaseScripts));
       for (const { use, sent } of this.#pending) this.#live.add(use, sent);
     }
     // It is too late for a second replay once this one has begun. The list then lacks the pending uses.
@@ -178,9 +165,9 @@ export class KeyTrace {
 
   #listReplayed(): ListedCommands {
     return {
-      commands: this.#log?.rows.list ?? [],
-      omittedCommands: this.#log?.rows.omitted ?? 0,
-      lockCommands: this.#log?.lockCommands ?? new LockCommands(),
+      commands: this.#log.rows.list,
+      omittedCommands: this.#log.rows.omitted,
+      lockCommands: this.#log.lockCommands,
       valueAtStart: this.#replay?.valueAtStart ?? null,
     };
   }
@@ -219,8 +206,7 @@ export class KeyTrace {
     const value = after?.type === "string" ? last?.values[0] : undefined;
     const isReplaced =
       value !== undefined && current !== undefined && current.values.size > 0 && !current.values.has(value);
-    const [log, { findName = () => null }] = [this.#log, this.#context];
-    const mistakes = findMistakes({ model, totals, log }, after, durationMs, findName).filter(
+    const mistakes = findMistakes({ model, totals }, this.#log.releases.judge(durationMs), after).filter(
       ({ kind }) => !this.#isCounter || kind === "data_key",
     );
     // A client whose release failed is refused by its own lock, and does not wait for another holder.
@@ -229,23 +215,14 @@ export class KeyTrace {
       const role = totals.roles.findRole(address, isReplaced ? undefined : current);
       return { address, role: role === "waiter" && releasers.includes(address) ? "other" : role, commands, refused };
     }).sort((a, b) => ROLE_ORDER.indexOf(a.role) - ROLE_ORDER.indexOf(b.role) || b.commands - a.commands);
-    // A hold that is still there has not expired, even if its last renewal was not received. So the holds are summed as
-    // of its start. `displaced` counts those that ended with neither a deletion nor an expiry.
-    const { expired, displaced } = model.sumHolds(current && after && !isReplaced ? current.from : durationMs);
     return {
       steps,
       ...this.#listReplayed(),
-      hasOverwrites: log?.writes.hasOverwrites === true,
       mistakes,
       clients,
       isTruncated: totals.hasMoreUsers,
       hasSameHolder: isThere && isUnchanged && !totals.hasChangedHands,
-      plainDeleter:
-        totals.hasPlainDelete && !totals.deletes.isByWorkers ? findDeleter(totals.deletes.window, findName) : null,
-      lateHolders: totals.lateHolders,
-      expiries: expired,
-      hasLastTtl: model.hasLastTtl,
-      isUncertain: model.hasUnknownWrite || this.#hasOpaqueScript || displaced > 0,
+      isUncertain: model.hasUnknownWrite || this.#hasOpaqueScript || model.hasDisplacedHold,
       isCounter: this.#isCounter,
       refused: totals.refused,
       offersSameForm: after !== null && offersSameForm(totals, after),
@@ -279,7 +256,7 @@ export class KeyTrace {
         firstUses: uses.slice(0, 1),
       };
       const key = this.#replay.model.latest;
-      if (this.#log !== null && key !== undefined)
+      if (key !== undefined)
         this.#log.lockCommands.start = {
           key,
           value: first?.values.findLast(mayBeToken) ?? first?.values[0],
@@ -292,10 +269,10 @@ export class KeyTrace {
     const outcomes = findOutcomes(uses, this.#replay.isStartCertain && !isSent ? null : last);
     const batch = this.#pending.splice(0, Math.ceil(share * this.#pending.length));
     const replayed = listUses(batch);
-    const changes = this.#log === null ? undefined : new Map<KeyUse, Change>();
+    const changes = new Map<KeyUse, Change>();
     this.#hasOpaqueScript ||= replayed.some(({ script }) => script?.isOpaque);
     totals.add(replayed, model.replay(replayed, outcomes, changes), model.latest);
-    for (const { use, sent } of batch) if (sent !== null) this.#log?.add(use, sent, changes?.get(use));
+    for (const { use, sent } of batch) if (sent !== null) this.#log.add(use, sent, changes.get(use));
     return this.#replay;
   }
 }

@@ -1,18 +1,25 @@
 // Keeps what each command did to the traced key on one node, for the join of all nodes. It takes the effects that the
 // model has inferred. Times are milliseconds since the start of this node's trace.
 
+import { setBounded } from "@/lib/engine/core";
 import { hasEffect, isOwnAction, isWrite } from "../parse/key-uses";
 import type { InferredCommand } from "./command-effect";
 import type { CommandRow } from "./command-rows";
 import type { ReplayedHold } from "./key-model";
+import { isReleasedByWorker } from "./library-releases";
+import { toHost } from "./same-holder";
 
-/** Later commands are only counted. Each takes about 500 bytes. */
+/** Later commands are only counted. */
 const COMMANDS_MAX = 10_000;
+export const COMMAND_BYTES = 500;
+/** A release can follow from a read for this long. */
+const READ_MS_MAX = 500;
+const SENDERS_MAX = 1000;
 /** Only this many keep their arguments. */
 const ROWS_MAX = 1000;
 
 /** `unclear` is a script that compared the key and changed nothing: an attempt, an extension or a release. */
-export type CommandRole = "attempt" | "extension" | "release" | "write" | "unclear";
+export type CommandRole = "attempt" | "extension" | "release" | "write" | "unclear" | "read";
 
 export interface LockCommand {
   readonly at: number;
@@ -25,9 +32,17 @@ export interface LockCommand {
   readonly values: readonly string[];
   readonly ttlMs: number | undefined;
   /** A script's ID and its first command on the key. One script of this engine has several roles. */
-  readonly script: { readonly id: string; readonly hasTtl: boolean } | null;
+  readonly script: { readonly id: string; readonly hasTtl: boolean; readonly stores: boolean } | null;
   /** The key that it wrote, changed or was refused by. The model updates its end later. */
   readonly key: ReplayedHold | undefined;
+  /** It stores a value whatever the key has, as SET without NX does. `replaced` is the key that was there. */
+  readonly isBlind: boolean;
+  readonly replaced: ReplayedHold | undefined;
+  /** Its connection had read the value. With `followsRead`, any connection of its host had. */
+  readonly isChecked: boolean;
+  readonly followsRead: boolean;
+  /** It deletes the lock of a queued job, as any worker may. */
+  readonly isByWorkers: boolean;
   readonly row: Pick<CommandRow, "sent" | "effect"> | null;
 }
 
@@ -41,29 +56,53 @@ export class LockCommands {
     readonly expiresAt: number | undefined;
   } | null = null;
 
+  /** By host: when it last read the key. */
+  readonly #readAt = new Map<string, number>();
+  /** The connections that watch the key, and so write it only if it is unchanged. */
+  readonly #watchers = new Map<string, true>();
+  /** By connection: the key that it last read, after a hold had expired. Other reads are not kept. */
+  readonly #readKeys = new Map<string, ReplayedHold | undefined>();
+  #hasExpired = false;
+
   add(command: InferredCommand): void {
-    const role = findRole(command);
-    if (role === null) return;
+    const { use, sent, effect, steps, held, after, value } = command;
+    const { address, at } = use;
+    this.#hasExpired ||= (this.list.at(-1)?.key ?? this.start?.key)?.isDeleted === false && held === undefined;
+    if (sent.name === "WATCH") setBounded(this.#watchers, address, true, SENDERS_MAX);
+    const write = use.script === null ? use.effects.find(({ kind, isSwap }) => kind === "write" && !isSwap) : undefined;
+    const isWatched = use.effects.some(isWrite) && this.#watchers.delete(address);
+    const isBlind = write !== undefined && !isWatched;
+    const role = isBlind ? "write" : findRole(command);
+    if (role === "read") setBounded(this.#readAt, toHost(address), at, SENDERS_MAX);
+    if (role === null || (role === "read" && (!this.#hasExpired || this.#readKeys.get(address) === after))) return;
+    if (role === "read") setBounded(this.#readKeys, address, after, SENDERS_MAX);
     if (this.list.length >= COMMANDS_MAX) {
       this.omitted += 1;
       return;
     }
-    const { use, sent, effect, steps, held, value } = command;
     const isDone = DONE.includes(effect?.kind) || (effect === null && role === "write");
     const written = use.effects.find((each) => ["create", "join", "write"].includes(each.kind) && each.value);
     const compared = use.effects.flatMap(({ only }) => (typeof only === "string" ? only : []));
     const isChecked = steps.some((step) => step.isChecked);
-    const own = (role === "attempt" ? written?.value : undefined) ?? (isDone && isChecked ? value : undefined);
+    // The value that a plain DEL found need not be its client's.
+    const isPlainDelete = use.script === null && compared.length === 0 && hasEffect(use, "delete");
+    const found = isDone && isChecked && !isPlainDelete ? value : undefined;
+    const own = (role === "attempt" || isBlind ? written?.value : undefined) ?? found;
     this.list.push({
-      at: use.at,
-      address: use.address,
+      at,
+      address,
       role,
       name: isOwnAction(use) ? "removal" : sent.name,
       isDone,
       values: own === undefined ? [...compared, ...(use.script?.tokens ?? [])] : [own],
       ttlMs: use.effects.findLast(({ ttlMs }) => ttlMs !== undefined)?.ttlMs,
-      script: use.script && { id: `${use.script.id} ${sent.inner[0]?.name}`, hasTtl: use.script.hasTtl },
-      key: steps.findLast(({ kind }) => kind === "acquired" || kind === "refused")?.hold ?? held,
+      script: use.script && { id: `${use.script.id} ${sent.inner[0]?.name}`, hasTtl: use.script.hasTtl, stores: written !== undefined },
+      key: isBlind ? after : (steps.findLast(({ kind }) => kind === "acquired" || kind === "refused")?.hold ?? held),
+      isBlind,
+      replaced: isBlind ? held : undefined,
+      isChecked,
+      followsRead: at - (this.#readAt.get(toHost(address)) ?? -READ_MS_MAX) < READ_MS_MAX,
+      isByWorkers: isPlainDelete && isReleasedByWorker(use.key, value),
       row: this.list.length < ROWS_MAX ? { sent, effect } : null,
     });
   }
@@ -81,7 +120,7 @@ const DONE: readonly unknown[] = [
   "shortened_ttl",
 ];
 
-/** Null for a read. */
+/** Null for a command that neither reads the holder nor changes the key. */
 function findRole({ use, effect, isRelease }: InferredCommand): CommandRole | null {
   const kind = effect?.kind;
   if (isOwnAction(use)) return "write";
@@ -93,5 +132,6 @@ function findRole({ use, effect, isRelease }: InferredCommand): CommandRole | nu
   const writes = use.effects.some(isWrite);
   if (hasEffect(use, "create") || (use.script?.hasTtl && !writes && hasEffect(use, "probe"))) return "attempt";
   if (writes) return hasEffect(use, "delete") ? "release" : "write";
-  return use.script !== null && hasEffect(use, "compare") ? "unclear" : null;
+  if (!hasEffect(use, "compare")) return null;
+  return use.script === null ? "read" : "unclear";
 }

@@ -1,9 +1,6 @@
-// Decides what the values and connections in a trace tell about who is who.
+// Decides what the values in a trace tell about who is who.
 
 import { mayBeToken } from "../parse/key-uses";
-
-/** The name of the connection with this address; null if it has none, or none was seen. */
-export type FindName = (address: string) => string | null;
 
 const UUID_OR_LONG_WORD = /[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}|[0-9a-z]{16,}/gi;
 const TIME = /\d{10,}(?:\.\d+)?|\d{4}-\d\d-\d\d[T ][\d:.]+(?:Z|[+-][\d:]+)?/g;
@@ -22,17 +19,6 @@ export function compareHolders(a: string | undefined, b: string | undefined): "s
 
 export function listRandomIds(value: string): string[] {
   return value.match(UUID_OR_LONG_WORD)?.filter((word) => /\d/.test(word) && /[a-z]/i.test(word)) ?? [];
-}
-
-/** Equal for the connections that may belong to one pool: those with one host and one name. */
-export function identifyClient(address: string, findName: FindName): string {
-  return `${toHost(address)} ${findName(address) ?? ""}`;
-}
-
-/** A missing name differs from no other, because the connection may have closed before its name was read. */
-export function areDifferentClients(a: string, b: string, findName: FindName): boolean {
-  const [first, second] = [findName(a), findName(b)];
-  return toHost(a) !== toHost(b) || (first !== null && second !== null && first !== second);
 }
 
 export function toHost(address: string): string {

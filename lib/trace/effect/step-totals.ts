@@ -2,10 +2,9 @@
 // acquire or a refusal, and its `hold` is the hold that it concerns. Times are milliseconds since the start of the
 // trace.
 
-import { hasEffect, type KeyUse, mayBeToken } from "../parse/key-uses";
+import { hasEffect, type KeyUse } from "../parse/key-uses";
 import type { ReplayedHold, Step } from "./key-model";
 import { KeyRoles } from "./key-roles";
-import { UncheckedDeleteFinder } from "./mistakes/unchecked-deletes";
 
 /** How often something happened, and between which times. */
 export interface Span {
@@ -17,8 +16,6 @@ export interface Span {
 interface UserTotals {
   commands: number;
   refused: Span;
-  /** The connection had a step other than a deletion, so it competes for the lock. */
-  hasContended: boolean;
 }
 
 const STEPS_MAX = 1000;
@@ -35,31 +32,15 @@ export class StepTotals {
   hasMoreUsers = false;
   refused = NEVER;
   lastRefusal: Step | undefined;
-  /** Holds during which a client was refused. */
-  refusingHolds = 0;
-  /** The number of holds that ended without a deletion, and whose holder later tried to release or renew them. */
-  lateHolders = 0;
   hasChangedHands = false;
-  hasPlainDelete = false;
   /** The key was acquired, or renewed after a comparison, so it does not hold data. */
   isLock = false;
-  /** Some deletion looked like the release of a lock. */
-  isReleased = false;
   readonly roles = new KeyRoles();
-  readonly deletes = new UncheckedDeleteFinder();
-  readonly #late = new WeakSet<ReplayedHold>();
 
   /** @param current the hold after these steps */
   add(uses: readonly KeyUse[], steps: readonly Step[], current: ReplayedHold | undefined): void {
     for (const { address } of uses) this.#getUser(address).commands += 1;
     for (const step of steps) this.#addStep(step);
-    // Nobody releases a cooldown, and a flag for pending work is cleared by a consumer that never sets it.
-    this.isReleased ||= steps.some(
-      ({ kind, use, isChecked, hold }) =>
-        kind === "deleted" &&
-        (isChecked || this.#getUser(use.address).hasContended || [...hold.values].some(mayBeToken)),
-    );
-    this.deletes.add(steps);
     this.latest = this.latest.slice(-STEPS_MAX);
     if (this.users.size <= USERS_MAX) return;
     const rank = ([address]: [string, UserTotals]): number => ROLE_RANKS[this.roles.findRole(address, current)];
@@ -70,30 +51,21 @@ export class StepTotals {
   }
 
   #addStep(step: Step): void {
-    const { kind, use, hold, isChecked } = step;
+    const { kind, use } = step;
+    if (kind === "missed") return;
     const user = this.#getUser(use.address);
-    const isHolder = hold.addresses.has(use.address);
-    user.hasContended ||= kind !== "deleted";
-    if (kind === "missed") {
-      if (hold.isDeleted || !(isChecked || isHolder) || this.#late.has(hold)) return;
-      this.#late.add(hold);
-      this.lateHolders += 1;
-      return;
-    }
     this.latest.push(step);
     this.hasChangedHands ||= kind === "acquired" || kind === "deleted";
-    this.hasPlainDelete ||= kind === "deleted" && !isChecked;
     this.isLock ||= kind === "acquired" || (kind === "renewed" && hasEffect(use, "compare"));
     this.roles.add(step, use.at);
     if (kind !== "refused") return;
     user.refused = extendSpan(user.refused, use.at);
     this.refused = extendSpan(this.refused, use.at);
-    if (this.lastRefusal?.hold !== hold) this.refusingHolds += 1;
     this.lastRefusal = step;
   }
 
   #getUser(address: string): UserTotals {
-    const user = this.users.get(address) ?? { commands: 0, refused: NEVER, hasContended: false };
+    const user = this.users.get(address) ?? { commands: 0, refused: NEVER };
     this.users.set(address, user);
     return user;
   }

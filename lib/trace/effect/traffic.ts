@@ -3,11 +3,12 @@ import { isHelperKey, isNameTooLong } from "@/lib/masters/layouts";
 import { type Call, copyText, escapeBytes, isScript, unescapeBytes } from "../parse/calls";
 import { affectsAllKeys } from "../parse/commands";
 import { copyUse, hasEffect, isLikeRefusedScript, isWrite, type KeyUse, listKeyUses, NUMBER } from "../parse/key-uses";
-import { type SentCall, toSentCall } from "../parse/sent-call";
+import { type SentCall, toBareCall, toSentCall } from "../parse/sent-call";
 import { CommandLog } from "./command-log";
 import { KeyTrace, type TraceContext } from "./key-trace";
 import { OtherKeys } from "./other-keys";
 import { type OtherLock, OtherLocks } from "./other-locks";
+import { ReleaseScripts } from "./release-scripts";
 
 /** The most keys that one trace follows at a time. */
 const FOLLOWED_MAX = 10_000;
@@ -55,7 +56,7 @@ export class Traffic {
   /** By key, or by key and field with a line feed between them, which MONITOR never prints. The least recently tried comes first. */
   readonly #keys = new Map<string, Followed>();
   readonly #context: TraceContext;
-  readonly #log = new CommandLog();
+  readonly #releaseScripts = new ReleaseScripts();
   /** Null in a trace of all keys, and once the traced key has got a command. */
   #others: OtherKeys | null = null;
   readonly #otherLocks: OtherLocks;
@@ -79,19 +80,21 @@ export class Traffic {
       this.#addForOneKey(call, this.#only);
       return;
     }
-    for (const use of listKeyUses(call)) {
+    const uses = listKeyUses(call);
+    this.#releaseScripts.learn(call, uses);
+    for (const use of uses) {
       const field = use.effects.find((effect) => effect.field !== undefined)?.field;
       const name = field === undefined ? use.key : `${use.key}\n${field}`;
       if (isAttempt(use)) this.#follow(name);
       const followed = this.#keys.get(name);
-      if (followed !== undefined) this.#addUse(followed, use);
+      if (followed !== undefined) this.#addUse(followed, use, toBareCall(call));
     }
     if (isFlush(call))
       for (const [key, followed] of this.#keys) this.#addUse(followed, createUse(call, key, "unknown"));
   }
 
   #addForOneKey(call: Call, key: string): void {
-    const [all, { releaseScripts }] = [listKeyUses(call), this.#log];
+    const [all, releaseScripts] = [listKeyUses(call), this.#releaseScripts];
     releaseScripts.learn(call, all);
     if (!call.isFromConsole) this.#otherLocks.add(call, all);
     const followed = this.#keys.get(key);
@@ -129,7 +132,7 @@ export class Traffic {
 
   #follow(name: string): void {
     const followed = this.#keys.get(name) ?? {
-      trace: new KeyTrace(this.#context, this.#only === null ? null : this.#log),
+      trace: new KeyTrace(this.#context, new CommandLog(this.#releaseScripts, this.#only !== null)),
       attempts: 0,
       releases: 0,
       hasCounterCommand: false,

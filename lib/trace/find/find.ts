@@ -1,32 +1,42 @@
 // Applies the rules to a trace, and words their findings.
 
-import type { LockFinding } from "@/lib/contract";
+import { FINDING_LEVELS, type LockFinding } from "@/lib/contract";
 import { type Finding, type TraceFacts, toPhrases } from "./finding";
 import { RULES } from "./rules";
 
 const RULES_BY_KIND = new Map(RULES.map((rule) => [rule.kind, rule]));
 
-/** Every finding, also those that others supersede. The first of each rule comes before the further ones. */
+/** Every finding, also those that others supersede. Proven overlaps come first, and then the others by level. */
 export function listFindings(facts: TraceFacts): Finding[] {
   const found = RULES.map(({ kind, level, test }) =>
     test(facts).map((each): Finding => ({ ...each, kind, level: each.level ?? level })),
   );
-  return [...found.flatMap((each) => each.slice(0, 1)), ...found.flatMap((each) => each.slice(1))];
+  const rank = ({ level, provesOverlap }: Finding): number => (provesOverlap ? -1 : FINDING_LEVELS.indexOf(level));
+  const all = [...found.flatMap((each) => each.slice(0, 1)), ...found.flatMap((each) => each.slice(1))];
+  return all.sort((a, b) => rank(a) - rank(b));
 }
 
 /** The findings that no other explains. A remark could contradict a fault, so it needs a trace without one. */
 export function selectFindings(all: readonly Finding[]): Finding[] {
-  const superseded = new Set(all.flatMap(({ kind }) => RULES_BY_KIND.get(kind)?.supersedes ?? []));
-  const open = all.filter(({ kind }) => !superseded.has(kind));
+  const open = all.filter((finding) => !all.some((other) => supersedes(other, finding)));
   return open.some(isFault) ? open.filter(({ level }) => level !== "remark") : open;
 }
 
-export function isFault({ level }: Pick<Finding, "level">): boolean {
+/** A finding explains only those about its own clients. Without clients, it is about the key or the nodes. */
+function supersedes(finding: Finding, other: Finding): boolean {
+  if (!RULES_BY_KIND.get(finding.kind)?.supersedes?.includes(other.kind)) return false;
+  if (other.provesOverlap || (isFault(other) && !isFault(finding))) return false;
+  const { clients = [], others = [] } = finding;
+  return clients.length === 0 || (other.clients ?? []).every((each) => clients.includes(each) || others.includes(each));
+}
+
+function isFault({ level }: Pick<Finding, "level">): boolean {
   return level === "harm" || level === "fault";
 }
 
 /** A finding for every reader of the lock: without addresses, client names, other names or databases. */
-export function concealFinding({ names, databases, clients = [], others = [], ...rest }: Finding): Finding {
+export function concealFinding(finding: Finding): Finding {
+  const { names, databases, moments, provesOverlap, clients = [], others = [], ...rest } = finding;
   return { ...rest, clients: clients.map(() => null), others: others.map(() => null) };
 }
 

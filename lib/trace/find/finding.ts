@@ -15,7 +15,6 @@ export interface NodeTotals extends KeyTraceSummary {
 }
 
 export interface TraceFacts {
-  /** It has no nodes in a trace without a name. */
   readonly join: Join;
   /** The node of `totals`. */
   readonly node: string;
@@ -44,6 +43,10 @@ export interface Found {
   readonly items?: readonly string[] | undefined;
   readonly names?: readonly string[] | undefined;
   readonly databases?: readonly number[] | undefined;
+  /** Two holds certainly overlapped. Such a finding leads, and none supersedes it. */
+  readonly provesOverlap?: boolean | undefined;
+  /** The times of the commands on which it rests, in milliseconds since the start of the trace. */
+  readonly moments?: readonly number[] | undefined;
 }
 
 export interface Finding extends Found {
@@ -95,9 +98,4 @@ export function nameNodes(nodes: readonly string[]): string {
 
 export function distinct<Item>(items: readonly Item[]): Item[] {
   return [...new Set(items)];
-}
-
-/** Whether several nodes were joined for the whole trace, so that the join can disprove what one node's totals suggest. */
-export function isJoined({ nodes, omittedCommands }: Join): boolean {
-  return nodes.filter(({ period }) => period !== null).length > 1 && omittedCommands === 0;
 }

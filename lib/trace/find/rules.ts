@@ -1,14 +1,14 @@
-// Every finding of a lock's trace. The answer lists them in this order. In the examples, A and B are clients, and a to e
-// are nodes.
+// Every finding of a lock's trace. The answer lists those of one level in this order. In the examples, A and B are
+// clients, and a to e are nodes.
 
 import { countOf, joinWithAnd, type LockFinding, readableKey } from "@/lib/contract";
 import { formatMs, formatTtl } from "../join/measures";
-import { isJoined, type Phrases } from "./finding";
+import type { Phrases } from "./finding";
+import * as commands from "./tests/commands";
 import type { Test } from "./tests/each-client";
 import * as holders from "./tests/holders";
 import * as nodes from "./tests/nodes";
 import * as otherLocks from "./tests/other-locks";
-import * as totals from "./tests/totals";
 
 export interface Rule {
   readonly kind: string;
@@ -21,30 +21,19 @@ export interface Rule {
   readonly fix?: string | ((finding: Phrases) => string);
 }
 
-const EXPIRY = ["outlasts_ttl", "late_holder", "expired"];
+const EXPIRY = ["outlasts_ttl", "expired"];
 const LOSS = [...EXPIRY, "lost_keys", "lost_lock"];
 const NO_QUORUM = ["own_keys", "leftover_keys", "split_vote"];
 
 const LONGER_TTL = "Renew the lock or raise its TTL";
-const ONLY_AFTER_ACQUIRE = "Release only after a successful acquire";
 const COMPARE = "delete the key only if it still has your own unique token, in one script";
 const CLEAN_UP = "After a failed attempt, release on every node, and use a new token for each attempt.";
 const LIKE_A_POOL =
   "One client with a connection pool would look the same. To tell, give each process its own connection name, and trace again.";
-const DELETERS: Readonly<Record<string, { readonly who: string; readonly fix: string }>> = {
-  expired: { who: "a client whose own TTL had run out", fix: LONGER_TTL },
-  refused: { who: "a client that had just been refused (or by its holder, through a pool)", fix: ONLY_AFTER_ACQUIRE },
-  other: {
-    who: "a client that did not hold it",
-    fix: `If that client clears a cache by pattern, give the lock a name outside that pattern. ${ONLY_AFTER_ACQUIRE}`,
-  },
-  mutual: { who: "clients that delete each other's holds", fix: "Check that the TTL covers the work" },
-  overwritten: { who: "a client whose value had been overwritten", fix: "First make every client acquire with NX" },
-};
 const PLAIN_DELETERS: Readonly<Record<string, string>> = {
-  other_client:
+  other:
     "Another client sent it, judging by its host or connection name. That can be deliberate, but if the holder was still working, two clients could work at once.",
-  other_connection: `It came from another connection than the acquire. ${LIKE_A_POOL}`,
+  unnamed: `It came from another connection than the acquire. ${LIKE_A_POOL}`,
 };
 
 /** MONITOR omits what Redis rejects, so a node's errors may explain why it ran nothing. */
@@ -56,9 +45,8 @@ export const RULES: readonly Rule[] = [
   {
     kind: "data_key",
     example: "A sends SET NX to a key that holds a JSON document",
-    level: "fault",
-    supersedes: NO_QUORUM,
-    test: totals.ofMistake("data_key", ({ content }) => ({ items: [content] })),
+    level: "guess",
+    test: commands.ofMistake("data_key", ({ content }) => ({ items: [content] })),
     sentence: ({ items }) =>
       `This key is data, by its content: it holds ${items[0]}, which is not what the refused clients would write.`,
     fix: "Give the lock another name, unless the key is meant to refuse a repeated request, and do not delete it.",
@@ -67,65 +55,75 @@ export const RULES: readonly Rule[] = [
     kind: "shared_token",
     example: "A and B both use the token worker-1, with a script that lets the same token in again",
     level: "harm",
-    supersedes: [...LOSS, "deleted_by_other", "separate_nodes", "unchecked_delete"],
+    supersedes: [...LOSS, "deleted_by_other"],
     test: holders.sharesToken,
-    sentence: ({ Who }) => `${Who} use the same token, so each counts as the holder, and they held the lock at once.`,
+    sentence: ({ Who, level }) =>
+      `${Who} use the same token, so each counts as the holder, and they ${level === "guess" ? "may have " : ""}held the lock at once.`,
     fix: "Give each acquire a random token of its own.",
   },
   {
     kind: "unconditional_write",
-    example: "B sends SET without NX while A holds the key",
+    example: "B sends SET without NX while A holds the key, and A's release finds B's value",
     level: "harm",
-    supersedes: [...LOSS, "deleted_by_other", "overwritten_by_other", "overwrites"],
-    test: totals.ofMistake("unconditional_write"),
-    sentence: () => "Two clients wrote this key without NX, one over the other's value, so both could work at once.",
-    fix: "Acquire with SET key token NX PX milliseconds.",
+    supersedes: [...LOSS, "deleted_by_other", "shortened_ttl", "reentered", "uncertain", "plain_delete"],
+    test: holders.overwrites,
+    sentence: ({ Who, whom, level }) =>
+      level === "guess"
+        ? "Several connections wrote the key without NX, one over the other's value, so they may be two holders."
+        : `${Who} wrote over the key of ${whom} without NX, so ${level === "harm" ? "they held the lock" : "both could work"} at once.`,
+    fix: ({ level }) =>
+      level === "guess" ? LIKE_A_POOL : "Acquire with SET key token NX PX milliseconds, and do not work if that is refused.",
   },
   {
-    kind: "overwritten_by_other",
-    example: "A acquires with NX, B sends SET without it, and A's release finds B's value",
+    kind: "outlasts_ttl",
+    example: "A acquires for 2s, and releases after 3s",
     level: "harm",
-    supersedes: [...LOSS, "overwrites"],
-    test: holders.isOverwritten,
-    sentence: ({ Who, whom }) => `${Who} wrote over the key of ${whom}, so both could work at once.`,
-    fix: "Make it acquire with SET key token NX PX milliseconds, and not work if that is refused.",
+    supersedes: ["expired", "lost_lock"],
+    test: holders.outlastsTtl,
+    sentence({ who, whom, ms = 0, ttlMs, count, level, pick }) {
+      const times =
+        ttlMs === undefined
+          ? `${pick("it", "one")} still used the lock ${formatMs(ms)} after its end`
+          : `${formatMs(ms)} passed without a renewal, with a TTL of ${formatMs(ttlMs)}`;
+      if (level === "guess")
+        return `The work of ${who} may outlast the TTL: the lock expired, and a later command without a token may have been its release.`;
+      const overlap = count === 0 ? "" : ` Meanwhile, ${pick(whom, "another holder")} had the lock.`;
+      return `The work of ${who} outlasts the TTL: ${times}.${overlap}`;
+    },
+    fix: ({ items: [longer] }) =>
+      longer === undefined
+        ? `${LONGER_TTL}.`
+        : `${LONGER_TTL}. Another client sets ${longer}, so check the unit, and the host's clock if it sends an absolute time.`,
   },
   {
     kind: "deleted_by_other",
     example: "B is refused, and sends DEL; A's next extension finds no key",
     level: "harm",
-    supersedes: [...LOSS, "unchecked_delete"],
-    test: holders.isDeletedByOther,
-    sentence: ({ Who, whom, count, clients = [], others = [] }) =>
-      `${Who} deleted ${clients.length > 1 && others.some((each) => clients.includes(each)) ? "each other's keys" : `the keys of ${whom}`}${count > 0 ? ", and then held the lock at the same time" : ""}.`,
+    supersedes: ["expired", "lost_keys", "lost_lock"],
+    test: holders.deletesOthers,
+    sentence({ Who, whom, count, level, provesOverlap, clients = [], others = [] }) {
+      const isMutual = clients.length > 1 && others.some((each) => each !== null && clients.includes(each));
+      const deleted = `${level === "guess" ? "may have " : ""}deleted ${isMutual ? "each other's keys" : `the keys of ${whom}`}`;
+      const overlap = count > 0 ? ", and then held the lock at the same time" : ", so two clients held the lock at once";
+      return `${Who} ${deleted}${count > 0 || provesOverlap ? overlap : ""}.`;
+    },
     fix({ level, variant, items: [command], pick }) {
+      const sends = `${pick("it sends", "each sends")} ${command} without ${command === "a script" ? "a token of its own" : "comparing the token"}`;
+      if (level === "guess" && variant === "late") return `An earlier holder's TTL had run out. ${LONGER_TTL}, and ${COMPARE}.`;
       if (level === "guess")
         return `That may be the holder's own release, through a pool or a worker. Otherwise two clients could work at once: ${COMPARE}.`;
-      const sends = `${pick("it sends", "each sends")} ${command} without comparing the token`;
-      if (variant === "late") return `After its own TTL has run out, ${sends}. ${LONGER_TTL}, and ${COMPARE}.`;
+      if (variant === "late") return `After its own TTL had run out, ${sends.replace("sends", "sent")}. ${LONGER_TTL}, and ${COMPARE}.`;
       return variant === "refused"
-        ? `After a refused attempt, ${sends}. Make it delete only its own token, in one script.`
-        : `Without holding the lock, ${sends}. If that is a clean-up job or a cache flush, exclude this name. Otherwise ${COMPARE}.`;
+        ? `After a refused attempt, ${sends}. Make it ${COMPARE}.`
+        : `Without holding that key, ${sends}. If that is a clean-up job or a cache flush, exclude this name. Otherwise ${COMPARE}.`;
     },
-  },
-  {
-    kind: "unchecked_delete",
-    example: "A's TTL runs out, B acquires, and A sends DEL",
-    level: "fault",
-    test: totals.ofMistake("unchecked_delete", ({ count, after }, { durationMs: ms }) => ({
-      ...{ count, ms, variant: after },
-      level: after === "expired" || after === "overwritten" ? "harm" : "fault",
-    })),
-    sentence: ({ count, ms = 0, variant = "" }) =>
-      `The lock was deleted without comparing the token (at least ${countOf(count, "time")} in ${formatMs(ms)}), apparently by ${DELETERS[variant]?.who}, so two clients could work at once.`,
-    fix: ({ variant = "" }) => `${DELETERS[variant]?.fix}, and ${COMPARE}.`,
   },
   {
     kind: "mismatched_release",
     example: 'A acquires with "token" in quotes, and releases without them',
     level: "fault",
     supersedes: EXPIRY,
-    test: totals.ofMistake("mismatched_release", (_, { join }) => (!isJoined(join) || join.holds.length > 0) && {}),
+    test: commands.ofMistake("mismatched_release", ({ moments }, { join }) => join.holds.length > 0 && { moments }),
     sentence: () =>
       "The release does not match: the holder sent another value than it had acquired with, so the lock stays until it expires.",
     fix: "Compare the two values, including any quotes that a serializer adds.",
@@ -135,7 +133,7 @@ export const RULES: readonly Rule[] = [
     example: "A sends SET key token NX PX 1500.5",
     level: "fault",
     supersedes: [...EXPIRY, "failing_script"],
-    test: totals.isRejected,
+    test: commands.isRejected,
     sentence: ({ who, items }) => `The server rejects the ${joinWithAnd(items)} of ${who}, so it changes nothing.`,
     fix: ({ variant }) =>
       variant === "comparison"
@@ -199,34 +197,15 @@ export const RULES: readonly Rule[] = [
     example: "A renews with PEXPIRE key 30 instead of EXPIRE key 30",
     level: "fault",
     supersedes: EXPIRY,
-    test: totals.hasShortenedTtl,
+    test: commands.hasShortenedTtl,
     sentence: ({ count }) => `A command shortened the TTL, and the lock expired ${countOf(count, "time")}.`,
     fix: "If that command is meant as a renewal, check its unit: two clients could work at once.",
-  },
-  {
-    kind: "outlasts_ttl",
-    example: "A acquires for 2s, and releases after 3s",
-    level: "harm",
-    supersedes: ["late_holder", "expired", "lost_lock"],
-    test: holders.outlastsTtl,
-    sentence({ who, whom, ms = 0, ttlMs, count, pick }) {
-      const times =
-        ttlMs === undefined
-          ? `${pick("it", "one")} still used the lock ${formatMs(ms)} after its end`
-          : `${formatMs(ms)} passed without a renewal, with a TTL of ${formatMs(ttlMs)}`;
-      const overlap = count === 0 ? "" : ` Meanwhile, ${pick(whom, "another holder")} had the lock.`;
-      return `The work of ${who} outlasts the TTL: ${times}.${overlap}`;
-    },
-    fix: ({ items: [longer] }) =>
-      longer === undefined
-        ? `${LONGER_TTL}.`
-        : `${LONGER_TTL}. Another client sets ${longer}, so check the unit, and the host's clock if it sends an absolute time.`,
   },
   {
     kind: "lost_keys",
     example: "c evicts A's key, and B acquires on c, d and e",
     level: "harm",
-    supersedes: ["late_holder", "expired", "lost_lock"],
+    supersedes: ["expired", "lost_lock"],
     test: holders.losesKeys,
     sentence: ({ Who, whom, where, nodes: lost = [] }) =>
       `${Who} and ${whom} may have held the lock at the same time. The first had lost its key${lost.length > 0 ? ` on ${where}` : ""} within its TTL.`,
@@ -236,7 +215,7 @@ export const RULES: readonly Rule[] = [
     kind: "lost_lock",
     example: "A renews every second, but the key is gone",
     level: "harm",
-    supersedes: ["late_holder", "expired", "failing_script"],
+    supersedes: ["expired", "failing_script"],
     test: holders.keepsExtending,
     sentence: ({ Who, count, level, pick }) =>
       `${Who} ${level === "guess" ? "may have" : pick("has", "have")} lost the lock, and may still be working: ${pick("its", "their")} last ${count} extensions failed, and no release followed.`,
@@ -263,9 +242,9 @@ export const RULES: readonly Rule[] = [
     kind: "databases",
     example: "A uses database 1 on c, d and e",
     level: "fault",
-    test: nodes.usesOtherDatabase,
-    sentence: ({ Who, where, databases = [], pick }) =>
-      `${Who} ${pick("uses", "use")} database ${joinWithAnd(databases.map(String))} on ${where}, where ${pick("its", "their")} keys do not exclude the clients of the configured database.`,
+    test: (facts) => [...nodes.usesOtherDatabase(facts), ...nodes.usesSeparateDatabase(facts)],
+    sentence: ({ Who, whom, where, variant, databases = [], pick }) =>
+      variant === "separate" ? `${Who} ${pick("locks", "lock")} this name in database ${databases[0]}, and so ${pick("does", "do")} not exclude ${whom}. They may be meant to, unless they are separate applications.` : `${Who} ${pick("uses", "use")} database ${joinWithAnd(databases.map(String))} on ${where}, where ${pick("its", "their")} keys do not exclude the clients of the configured database.`,
     fix: "Give every client the same database on each master.",
   },
   {
@@ -302,10 +281,10 @@ export const RULES: readonly Rule[] = [
   {
     kind: "split_vote",
     example: "A, B and C each get one or two nodes, and retry at the same moment",
-    level: "fault",
+    level: "guess",
     test: nodes.isRefusedBy("attempt"),
     sentence: ({ who, count }) =>
-      `None of the ${count} attempts of ${who} had a quorum: contending attempts split the nodes between them.`,
+      `None of the ${count} attempts of ${who} had a quorum: contending attempts split the nodes between them. That may be chance.`,
     fix: "Release on every node as soon as an attempt fails, and retry after a random delay.",
   },
   {
@@ -337,7 +316,7 @@ export const RULES: readonly Rule[] = [
     kind: "separate_expire",
     example: "A sends SETNX, and then EXPIRE",
     level: "fault",
-    test: totals.ofMistake("separate_expire", ({ count }, { durationMs: ms }) => ({ count, ms })),
+    test: commands.ofMistake("separate_expire", ({ count }, { durationMs: ms }) => ({ count, ms })),
     sentence: ({ count, ms = 0 }) =>
       `The TTL was set in a second step (${countOf(count, "time")} in ${formatMs(ms)}), so a crash in between leaves a lock that never expires, and a client that sets it after a refusal keeps the lock alive.`,
     fix: "Set both at once, with SET key token NX PX milliseconds.",
@@ -346,22 +325,9 @@ export const RULES: readonly Rule[] = [
     kind: "removed_ttl",
     example: "A renews with SET key token XX",
     level: "fault",
-    test: totals.hasRemovedTtl,
+    test: commands.hasRemovedTtl,
     sentence: ({ Who }) => `${Who} removed the lock's TTL with SET, so the lock never expires if its holder crashes.`,
     fix: "Renew with PEXPIRE, or add PX to that SET.",
-  },
-  {
-    kind: "late_holder",
-    example: "a release finds another holder's key",
-    level: "fault",
-    supersedes: ["expired"],
-    test: totals.hasLateHolders,
-    sentence: ({ count }) =>
-      `${countOf(count, "holder")} tried to release or renew the lock after losing it, so two clients could work at once.`,
-    fix: ({ variant }) =>
-      variant === "expired"
-        ? "Usually the work has outlasted the TTL: renew the lock or raise its TTL."
-        : "Find what removed the key: an eviction, a flush or a deletion.",
   },
   {
     kind: "deadlock",
@@ -386,27 +352,17 @@ export const RULES: readonly Rule[] = [
     example: "A's script first reads a key of another shard",
     level: "guess",
     supersedes: ["uncertain"],
-    test: totals.mayFailInScript,
+    test: commands.mayFailInScript,
     sentence: ({ who, count, items }) =>
       `The scripts of ${who} may be failing: ${count} ran without effect, and ${joinWithAnd(items)} errors rise at about the same rate.`,
     fix: "Look for the error in the client's log. On a Redis Cluster, all keys of a script need the same hash tag.",
-  },
-  {
-    kind: "overwrites",
-    example: "two unnamed connections of one host send SET without NX",
-    level: "guess",
-    supersedes: [...LOSS, "shortened_ttl", "reentered", "uncertain", "plain_delete"],
-    test: totals.ofTotals(({ hasOverwrites }) => hasOverwrites && {}),
-    sentence: () =>
-      "Several connections wrote the key without NX, one over the other's value, so they may be two holders.",
-    fix: LIKE_A_POOL,
   },
   {
     kind: "counter",
     example: "A sends INCR",
     level: "remark",
     supersedes: ["uncertain"],
-    test: totals.ofTotals(({ isCounter }) => isCounter && {}),
+    test: commands.ofTotals(({ isCounter }) => isCounter && {}),
     sentence: () =>
       "The key is used as a counter. MONITOR shows no replies, so the trace cannot tell who holds it or was refused.",
   },
@@ -414,7 +370,7 @@ export const RULES: readonly Rule[] = [
     kind: "uncertain",
     example: "FLUSHDB, or RENAME",
     level: "remark",
-    test: totals.ofTotals((each) => each.isUncertain && !totals.isQueue(each) && {}),
+    test: commands.ofTotals((each) => each.isUncertain && !commands.isQueue(each) && {}),
     sentence: () =>
       "The key was overwritten, or changed in a way that the trace cannot follow, so it cannot tell who held the lock at all times.",
   },
@@ -423,7 +379,7 @@ export const RULES: readonly Rule[] = [
     example: "a Redisson thread locks twice, and unlocks once",
     level: "remark",
     supersedes: ["expired"],
-    test: totals.endsReentered,
+    test: commands.endsReentered,
     sentence: () =>
       "The holder re-entered the lock: one thread acquired it again while holding it. It is not released until that thread has unlocked once for each acquire, and it does not keep out other work on that thread.",
   },
@@ -431,7 +387,7 @@ export const RULES: readonly Rule[] = [
     kind: "expired",
     example: "A acquires for 2s, and sends nothing more",
     level: "remark",
-    test: totals.hasExpired,
+    test: holders.hasExpired,
     sentence: ({ count }) => `The lock expired under its holder ${countOf(count, "time")}. That can be deliberate.`,
     fix: "Otherwise, check in the logs whether the work was still running at the expiry. If so, two clients could work at once: renew the lock or raise its TTL. If not, the holder crashed, or its release failed or named another key, as when it lacks the client's key prefix.",
   },
@@ -439,7 +395,7 @@ export const RULES: readonly Rule[] = [
     kind: "plain_delete",
     example: "A releases with DEL",
     level: "remark",
-    test: totals.hasPlainDelete,
+    test: holders.hasPlainDelete,
     sentence: ({ count }) =>
       count === 0
         ? "The key was deleted with a plain command, which removes it whoever holds it."
@@ -450,7 +406,7 @@ export const RULES: readonly Rule[] = [
     kind: "saturated",
     example: "ten workers take turns, without a pause",
     level: "remark",
-    test: totals.isSaturated,
+    test: holders.isSaturated,
     sentence: ({ count, ms = 0 }) => `The lock was held for ${count}% of ${formatMs(ms)}, so its clients wait.`,
     fix: "If they wait too long, do less work under the lock, split it into several names, or queue the work.",
   },
@@ -458,7 +414,7 @@ export const RULES: readonly Rule[] = [
     kind: "silent_holder",
     example: "the key keeps its value, and nobody renews it",
     level: "remark",
-    test: totals.ofTotals((each, facts) => totals.listHolders(each, facts)?.length === 0 && {}),
+    test: commands.ofTotals((each, facts) => commands.listHolders(each, facts)?.length === 0 && {}),
     sentence: () => "No renewal was recognized, but the holder may still be running.",
   },
   {
@@ -466,9 +422,9 @@ export const RULES: readonly Rule[] = [
     example: "only the holder sends commands",
     level: "remark",
     // Any other client may have read the key and given up, which MONITOR does not show.
-    test: totals.ofTotals(
+    test: commands.ofTotals(
       (each, facts) =>
-        each.refused.count === 0 && totals.listHolders(each, facts)?.length === each.clients.length && {},
+        each.refused.count === 0 && commands.listHolders(each, facts)?.length === each.clients.length && {},
     ),
     sentence: () => "No refusal was seen, but clients may be waiting without sending commands.",
   },

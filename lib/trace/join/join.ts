@@ -2,13 +2,15 @@
 // clock, and tokens are secret.
 //
 // - `timeline.ts` finds each command's role and token.
-// - `clients.ts` groups the tokens by client, and `rounds.ts` a token's commands by the request that sent them.
-// - `outcomes.ts` decides which attempts had a quorum.
+// - `rounds.ts` groups the commands by the request that sent them, and `clients.ts` by client.
+// - `outcomes.ts` decides which attempts had a quorum, and `open-holds.ts` whose a command without a token is.
+// - `overlaps.ts` compares the holds.
 
 import { groupedBy } from "@/lib/contract";
 import type { OtherLock } from "../effect";
-import { type ClientNames, findClients } from "./clients";
+import { type FindEngineClient, findClients, groupByClient } from "./clients";
 import { type JoinedHold, type JudgedRound, judgeRounds } from "./outcomes";
+import { type Deletion, findDeletions, findOverlaps, type Overlap } from "./overlaps";
 import { findMedian, joinRounds, measureSpreadMs, omitEarlierRounds } from "./rounds";
 import { type CommandStream, createTimeline, INFERRED, type TimedKey, type Timeline } from "./timeline";
 
@@ -30,7 +32,10 @@ export interface TracedNode {
   findName?(address: string): string | null;
 }
 
-export interface JoinInput extends Pick<ClientNames, "findEngineClient"> {
+export interface JoinInput {
+  readonly findEngineClient: FindEngineClient;
+  /** Whether the key is known to be a lock, or is named like one. */
+  readonly isLock: boolean;
   /** Every independent node. */
   readonly nodes: readonly TracedNode[];
   readonly streams: readonly CommandStream[];
@@ -50,16 +55,18 @@ export interface JoinedClient {
 
 export interface Join
   extends Pick<Timeline, "startKeys" | "otherDatabases" | "copies">,
-    Pick<ClientNames, "findEngineClient"> {
+    Pick<JoinInput, "findEngineClient" | "isLock"> {
   readonly nodes: readonly (TracedNode & { readonly isTracedThroughout: boolean })[];
   readonly from: number;
   readonly until: number;
   readonly clients: readonly JoinedClient[];
   /** Oldest first. */
   readonly holds: readonly JoinedHold[];
+  readonly overlaps: readonly Overlap[];
+  readonly deletions: readonly Deletion[];
   readonly heldKeys: ReadonlySet<TimedKey>;
   /** By token: its client, and its last round with the longest pause between two of its attempts. */
-  readonly owners: ReadonlyMap<string | undefined, JoinedClient>;
+  readonly owners: ReadonlyMap<string | undefined, JoinedClient | undefined>;
   readonly lastUses: ReadonlyMap<string | undefined, { readonly at: number; readonly gapMs: number }>;
   /** The number of commands after `until`, if they did not fit into memory. */
   readonly omittedCommands: number;
@@ -67,7 +74,10 @@ export interface Join
 
 export function joinAttempts(input: JoinInput): Join {
   const { from, until, isFull } = findPeriod(input);
-  const { commands, startKeys, otherDatabases, copies } = createTimeline(input.streams);
+  const { findEngineClient, isOneServer, isLock } = input;
+  const findName = (node: string, address: string): string | null =>
+    input.nodes.find((each) => each.node === node)?.findName?.(address) ?? null;
+  const { commands, startKeys, otherDatabases, copies } = createTimeline(input.streams, findName);
   const covered = isFull ? commands.filter(({ at }) => at <= until) : commands;
   const omitted = input.streams.reduce(
     (sum, stream) => sum + stream.commands.omitted,
@@ -84,51 +94,44 @@ export function joinAttempts(input: JoinInput): Join {
 
   const errorMs = 2 * Math.max(...nodes.map((node) => node.errorMs));
   const startTimes = new Map(nodes.map(({ node, period }) => [node, period?.from ?? from]));
-  const holds: JoinedHold[] = [];
-  const owners = new Map<string, JoinedClient>();
-  const lastUses = new Map<string, { at: number; gapMs: number }>();
-  const unusedKeys = groupedBy(startKeys, ({ token }) => token ?? "");
-  const oneServerTokens = new Set<string>();
-  const judge = (token: string, rounds: JudgedRound[], askedCount: number): JudgedRound[] => {
-    const isOneServer = input.isOneServer(token);
-    if (isOneServer) oneServerTokens.add(token);
-    const keys = unusedKeys.get(token) ?? [];
-    const setup = { nodeCount: nodes.length, askedCount, errorMs, listUntraced, isOneServer, startKeys: keys };
-    holds.push(...judgeRounds(token, rounds, setup));
-    unusedKeys.delete(token);
-    const times = rounds.flatMap(({ kind, at }) => (kind === "attempt" ? at : []));
-    const gapMs = times.reduce((most, at, index) => Math.max(most, at - (times[index - 1] ?? at)), 0);
-    if (rounds.length > 0) lastUses.set(token, { at: rounds.at(-1)?.at ?? 0, gapMs });
-    return rounds;
-  };
-  const findConnectionName = (node: string, address: string): string | null =>
-    nodes.find((each) => each.node === node)?.findName?.(address) ?? null;
-  const clients = findClients(omitEarlierRounds(covered, from), { ...input, findConnectionName }).map(
-    ({ label, host, commands: own }): JoinedClient => {
-      const askedCount = new Set(own.map(({ node }) => node)).size;
-      const byToken = groupedBy(own, ({ token }) => token);
-      const rounds = [...byToken].flatMap(([token, alike]) => judge(token, joinRounds(alike, startTimes), askedCount));
-      const edgeMs = Math.min(EDGE_MS_MAX, EDGE_MS + (findMedian(rounds.map(measureSpreadMs)) ?? 0));
-      const isWhole = ({ at, commands: sent, outcome }: JudgedRound): boolean =>
-        (at >= from + edgeMs && at <= until - edgeMs) ||
-        outcome === "quorum" ||
-        nodes.every(({ node, isTracedThroughout }) => sent.has(node) || !isTracedThroughout);
-      const client = {
-        label,
-        host,
-        isInferred:
-          nodes.length > 1 && rounds.some(({ token, kind }) => kind !== "write" && token.startsWith(INFERRED)),
-        isOneServer: [...byToken.keys()].some((token) => oneServerTokens.has(token)),
-        rounds: rounds
-          .filter((round) => round.kind !== "unclear" && round.at >= from && round.at <= until && isWhole(round))
-          .sort((a, b) => a.at - b.at),
-      };
-      for (const token of byToken.keys()) owners.set(token, client);
-      return client;
-    },
+  const traced = omitEarlierRounds(covered, from);
+  const findId = groupByClient(traced, findEngineClient);
+  const asked = new Map(
+    Array.from(groupedBy(traced, findId), ([id, own]) => [id, new Set(own.map(({ node }) => node)).size]),
   );
-  for (const token of [...unusedKeys.keys()]) judge(token, [], nodes.length);
-  holds.sort((a, b) => a.from - b.from || 0);
+  const askedCounts = new Map(traced.toReversed().map((command) => [command.token, asked.get(findId(command))]));
+  const countAsked = (token: string): number => askedCounts.get(token) ?? nodes.length;
+  const all: JudgedRound[] = joinRounds(traced, startTimes);
+  const setup = { nodeCount: nodes.length, errorMs, isLock, startKeys, countAsked, isOneServer, listUntraced };
+  const holds = judgeRounds(all, setup).sort((a, b) => a.from - b.from || 0);
+  const rounds = all.filter(({ kind }) => kind !== "read");
+  const senders = new Map<JudgedRound | undefined, JoinedClient>();
+  const clients = findClients(rounds, findId, findEngineClient).map(({ label, host, rounds: own }): JoinedClient => {
+    const edgeMs = Math.min(EDGE_MS_MAX, EDGE_MS + (findMedian(own.map(measureSpreadMs)) ?? 0));
+    const isWhole = ({ at, commands: sent, outcome, victims }: JudgedRound): boolean =>
+      (at >= from + edgeMs && at <= until - edgeMs) ||
+      outcome === "quorum" ||
+      victims !== undefined ||
+      nodes.every(({ node, isTracedThroughout }) => sent.has(node) || !isTracedThroughout);
+    const client = {
+      label,
+      host,
+      isInferred: nodes.length > 1 && own.some(({ token, kind }) => kind === "attempt" && token.startsWith(INFERRED)),
+      isOneServer: [...new Set(own.map(({ token }) => token))].some(isOneServer),
+      rounds: own.filter((round) => round.kind !== "unclear" && round.at >= from && round.at <= until && isWhole(round)),
+    };
+    for (const round of own) senders.set(round, client);
+    return client;
+  });
+  const owners = new Map<string, JoinedClient | undefined>();
+  const lastUses = new Map<string, { at: number; gapMs: number }>();
+  for (const [token, own] of groupedBy(rounds, ({ token }) => token)) {
+    const attempts = own.filter(({ kind }) => kind === "attempt");
+    const gapMs = attempts.reduce((most, { at }, index) => Math.max(most, at - (attempts[index - 1]?.at ?? at)), 0);
+    owners.set(token, senders.get(attempts[0] ?? own[0]));
+    lastUses.set(token, { at: own.at(-1)?.at ?? 0, gapMs });
+  }
+  for (const { token, sender } of holds) if (!owners.has(token)) owners.set(token, senders.get(sender));
   const listed = clients.filter(({ rounds }) => rounds.length > 0);
   const heldKeys = new Set(holds.flatMap(({ keys }) => keys));
   return {
@@ -137,11 +140,14 @@ export function joinAttempts(input: JoinInput): Join {
     until,
     clients: listed,
     holds,
+    overlaps: findOverlaps(holds, errorMs),
+    deletions: findDeletions(rounds, holds),
     startKeys,
     heldKeys,
     owners,
     lastUses,
-    findEngineClient: input.findEngineClient,
+    findEngineClient,
+    isLock,
     otherDatabases,
     copies,
     omittedCommands: omitted,

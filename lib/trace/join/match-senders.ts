@@ -9,8 +9,6 @@ const SPREAD_MS_MAX = 1000;
 const NEIGHBORS_MAX = 12;
 const SENDERS_MAX = 200;
 
-/** A process reaches the servers of its own machine in any of these ways. */
-const LOCAL_HOST = /^(127\.0\.0\.1|\[::1\]|unix:.*)$/;
 /** Senders with different addresses are in step if their commands are this close. */
 const IN_STEP_MS = 50;
 
@@ -19,10 +17,10 @@ interface SentAt {
   readonly at: number;
   readonly role: string;
   readonly isDone: boolean;
-  /** A connection or an owner on one node. */
+  /** A client or an owner on one node. */
   readonly sender: string;
   readonly host: string;
-  /** Only senders of one group can match, such as those with one thread ID or one value. */
+  /** Only senders of one group can match, such as those with one thread ID or one name. */
   readonly group: string;
 }
 
@@ -30,7 +28,7 @@ interface SentAt {
 export function matchSenders(commands: readonly SentAt[]): ReadonlyMap<string, string> {
   const scores = new Map<string, Map<string, number>>();
   // Contenders start at the same moments, so the outcome of their commands tells them apart better than the time does.
-  const describe = ({ host, group, role }: SentAt): string => `${host.replace(LOCAL_HOST, "")} ${group} ${role}`;
+  const describe = ({ host, group, role }: SentAt): string => `${host} ${group} ${role}`;
   const byRole = groupedBy(commands, describe);
   const byOutcome = groupedBy(commands, (each) => `${describe(each)} ${each.isDone}`);
   for (const alike of [...byRole.values(), ...byOutcome.values()]) {

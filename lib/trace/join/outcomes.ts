@@ -1,8 +1,14 @@
-// Decides which attempts of one token had a quorum, and follows each hold to its end.
+// Decides which attempts had a quorum, and follows each hold to its end.
 
+import { groupedBy } from "@/lib/contract";
 import { quorumOf } from "@/lib/engine/core";
+import { isStructured } from "../effect/mistakes";
+import { listRandomIds } from "../effect/same-holder";
+import { unescapeBytes } from "../parse/calls";
+import { isRevocable, OpenHolds, revokeRelease } from "./open-holds";
 import { findTtlMs, listDone, measureSpreadMs, type Round } from "./rounds";
-import { INFERRED, type TimedKey } from "./timeline";
+import { findFirst } from "./senders";
+import { CLOCK_ERROR_MS, INFERRED, type TimedKey } from "./timeline";
 
 /** A client that keeps its keys for this much longer than twice its attempt's duration may be working under them. */
 const WORK_MS_MIN = 100;
@@ -31,6 +37,21 @@ export interface JoinedHold {
   isReleased: boolean;
   /** Its extensions and its release, oldest first. */
   readonly uses: JudgedRound[];
+  /** Its attempt. Of a hold from before the trace: its first use, if any. */
+  sender?: JudgedRound | undefined;
+  readonly value: string | undefined;
+  /** Its value is random. */
+  readonly isUnique: boolean;
+  /** It began with a write without NX. */
+  readonly isBlind: boolean;
+  /** When its TTL first ran out, and the use that followed all the same. */
+  lapse?: { readonly at: number; readonly use: JudgedRound };
+  /** Another hold's release that may have been its own, late one. */
+  suspect?: JudgedRound | undefined;
+  /** The first round of another client or hold that deleted or replaced a key of it. */
+  lostTo?: JudgedRound;
+  /** That round may have been its own release, through a proxy or a worker. */
+  mayBeReleased?: boolean;
 }
 
 export interface JudgedRound extends Round {
@@ -38,91 +59,189 @@ export interface JudgedRound extends Round {
   outcome?: Outcome;
   /** The hold that it began, extended or released. */
   hold?: JoinedHold | undefined;
+  /**
+   * - unnamed: it may belong to another hold from the same host
+   * - unproven: it may belong to any other hold, or to none
+   */
+  doubt?: "unnamed" | "unproven" | undefined;
+  /** The other holds whose keys it deleted or replaced. */
+  victims?: JoinedHold[];
 }
 
-export interface TokenSetup {
+export interface JudgeSetup {
   readonly nodeCount: number;
-  /** The number of nodes on which the token's client ran any command. */
-  readonly askedCount: number;
-  readonly isOneServer: boolean;
   /** How far the times of two nodes can be off. */
   readonly errorMs: number;
+  /** Otherwise a write without NX may store data. */
+  readonly isLock: boolean;
   readonly startKeys: readonly TimedKey[];
+  /** The number of nodes on which a token's client ran any command. */
+  countAsked(token: string): number;
+  isOneServer(token: string): boolean;
   /** The nodes that were not traced at that time. */
   listUntraced(at: number): readonly string[];
 }
 
-/** Sets each round's kind, outcome and hold. @param rounds of one token, oldest first */
-export function judgeRounds(token: string, rounds: readonly JudgedRound[], setup: TokenSetup): JoinedHold[] {
-  const quorum = setup.isOneServer ? 1 : quorumOf(setup.nodeCount);
-  let hold = findStartHold(token, rounds, setup, quorum);
-  const holds = hold === undefined ? [] : [hold];
-  let hasFailed = false;
-  let hasGivenUp = false;
-  let hadKey = setup.startKeys.length > 0;
-  const reached = new Set(setup.startKeys.map(({ node }) => node));
-  for (const [index, round] of rounds.entries()) {
-    const done = listDone(round);
-    const isHolding = hold !== undefined && hold.outcome !== "unknown" && round.at < hold.validUntil;
-    const isRefused = done.length === 0 && [...round.commands.values()].some(({ key }) => key !== undefined);
-    const isFirstThere = [...round.commands.keys()].every((node) => !reached.has(node));
-    for (const node of round.commands.keys()) reached.add(node);
-    // The attempt that began the hold has now reached a late node.
-    if (round.kind === "attempt" && hold !== undefined && isHolding && isFirstThere && round.commands.size < quorum) {
-      hold.keys.push(...done.flatMap(({ key }) => key ?? []));
-      round.kind = "unclear";
-      continue;
-    }
-    // One script can both acquire and extend. If it finds no key and writes none, it only extends.
-    if (round.kind === "attempt" && isHolding && done.length > 0) round.kind = "extension";
-    else if (round.kind === "extension" && !hadKey && isRefused) round.kind = "attempt";
-    // A script that only compares is a clean-up after a failed attempt, a release if the holder has lost its keys, and
-    // otherwise a read.
-    else if (round.kind === "unclear" && (hasFailed || hasLostKeys(hold, round, quorum))) round.kind = "release";
-    hadKey ||= done.length > 0;
+/** What is known of one token so far. */
+interface TokenState {
+  readonly quorum: number;
+  readonly askedCount: number;
+  /** Its rounds, of which `judged` are done. */
+  readonly rounds: readonly JudgedRound[];
+  judged: number;
+  /** Its latest hold, until a failed attempt follows it. */
+  hold: JoinedHold | undefined;
+  hasFailed: boolean;
+  hasGivenUp: boolean;
+  hadKey: boolean;
+  readonly reached: Set<string>;
+}
 
+/** Sets each round's kind, outcome and hold. @param rounds oldest first */
+export function judgeRounds(rounds: readonly JudgedRound[], setup: JudgeSetup): JoinedHold[] {
+  const byToken = groupedBy(rounds, ({ token }) => token);
+  const startKeys = groupedBy(setup.startKeys, ({ token }) => token ?? "");
+  const open = new OpenHolds(setup.errorMs);
+  const holds: JoinedHold[] = [];
+  const states = new Map<string, TokenState>();
+  const begin = (hold: JoinedHold): JoinedHold => {
+    holds.push(hold);
+    open.add(hold);
+    return hold;
+  };
+  for (const token of new Set([...startKeys.keys(), ...byToken.keys()])) {
+    const keys = startKeys.get(token) ?? [];
+    const state: TokenState = {
+      quorum: setup.isOneServer(token) ? 1 : quorumOf(setup.nodeCount),
+      askedCount: setup.countAsked(token),
+      rounds: byToken.get(token) ?? [],
+      judged: 0,
+      hold: undefined,
+      hasFailed: false,
+      hasGivenUp: false,
+      hadKey: keys.length > 0,
+      reached: new Set(keys.map(({ node }) => node)),
+    };
+    const hold = findStartHold(token, keys, rounds, state, setup);
+    state.hold = hold && begin(hold);
+    states.set(token, state);
+  }
+  for (const round of rounds) {
+    const state = states.get(round.token) as TokenState;
+    state.judged += 1;
+    const hold = findHold(round, state, open, setup);
+    state.hadKey ||= listDone(round).length > 0;
     if (round.kind === "attempt") {
-      const judged = judgeAttempt(round, rounds.slice(index + 1, index + 4), setup, quorum);
-      // A client that has given up such a majority once needs more.
-      const outcome: Outcome = judged.outcome === "may_hold" && hasGivenUp ? "failed" : judged.outcome;
-      const { from } = judged;
-      hasGivenUp ||= outcome === "failed" && done.length >= quorumOf(setup.askedCount) && !token.startsWith(INFERRED);
-      round.outcome = outcome;
-      hasFailed = outcome === "failed" || outcome === "too_late";
-      if (outcome === "failed" || outcome === "too_late") {
-        if (!isHolding) hold = undefined;
-        continue;
-      }
-      const keys = done.flatMap(({ key }) => key ?? []);
-      const validUntil = findValidUntil(round, keys, quorum);
-      hold = { token, outcome, from, keys, validUntil, usedAt: from, isReleased: false, uses: [] };
-      holds.push(hold);
-    } else if (round.kind === "extension") {
-      const needed = hold?.outcome === "may_hold" ? Math.min(quorumOf(setup.askedCount), hold.keys.length) : quorum;
-      const mayHaveQuorum = done.length + countMissing(round, setup) >= needed;
-      // Some holders then write their key to the nodes that lack it, and ask no others.
-      const isRefill = done.length > 0 && done.every(({ at, key }) => key?.from === at);
-      // Redisson renews each node on a timer of its own.
-      const isPartial = isRefill || done.some(({ isInTurn }) => isInTurn);
-      const kept = hold?.keys.filter(({ node, until }) => isPartial && !round.commands.has(node) && until >= round.at);
-      const votes = done.length + (kept?.length ?? 0);
-      round.outcome = votes >= quorum ? "quorum" : votes >= needed ? "may_hold" : mayHaveQuorum ? "unknown" : "failed";
-      hold?.keys.push(...done.flatMap(({ key }) => (key && !hold?.keys.includes(key) ? key : [])));
-      if (hold !== undefined && mayHaveQuorum) hold.validUntil = findValidUntil(round, hold.keys, quorum);
-    } else if (round.kind === "release" && hold === undefined && hasFailed) round.kind = "clean_up";
-    else if (round.kind !== "release") continue;
-
-    round.hold = hold;
-    if (hold === undefined || round.kind === "attempt") continue;
-    hold.uses.push(round);
-    hold.usedAt = round.at;
-    hold.isReleased = round.kind === "release";
-    if (hold.isReleased) hold = undefined;
+      const begun = judgeAttempt(round, state, setup);
+      if (begun === undefined) open.noteFailure(round);
+      round.hold = begun && begin(begun);
+    } else if (hold !== undefined) applyUse(round, hold, states.get(hold.token) as TokenState, open, setup);
+    else if (round.kind === "extension") round.outcome = listDone(round).length >= state.quorum ? "quorum" : "failed";
+    noteVictims(round, open);
   }
   // A holder that passes its lock on sends no release.
   for (const each of holds)
     for (const key of each.keys) if (key.isTakenOver) each.validUntil = Math.min(each.validUntil, key.until);
   return holds;
+}
+
+/** Decides a round's kind. @returns the hold that it uses, unless it is an attempt or belongs to none */
+function findHold(round: JudgedRound, state: TokenState, open: OpenHolds, setup: JudgeSetup): JoinedHold | undefined {
+  const { isBlind, isTokenless, script, values } = findFirst(round);
+  const done = listDone(round);
+  if (isBlind) {
+    const replaced = done.flatMap((each) => open.listWith(each.replaced)).at(-1);
+    // An idempotency key ends its hold by storing its result.
+    const isDocument = (value = ""): boolean => isStructured(unescapeBytes(value));
+    const isResult = replaced !== undefined && isDocument(values[0]) && !isDocument(replaced.value);
+    if (isResult) Object.assign(replaced, { isReleased: true, usedAt: round.at });
+    if (isResult || done.length === 0 || !(setup.isLock || replaced?.isUnique)) return undefined;
+    const continued = open.findContinued(round, replaced);
+    round.kind = continued === undefined ? "attempt" : "extension";
+    return continued;
+  }
+  if (isTokenless && script?.stores && round.kind === "extension") round.kind = "attempt";
+  const latest = state.hold;
+  // A holder that uses its token again has not sent the plain DEL that looked like its release.
+  const isUse = !isTokenless && round.kind !== "attempt";
+  if (isUse && latest !== undefined && isRevocable(latest)) revokeRelease(latest, undefined);
+  const hold = latest?.isReleased ? undefined : latest;
+  const isHolding = hold !== undefined && hold.outcome !== "unknown" && round.at < hold.validUntil;
+  const isFirstThere = [...round.commands.keys()].every((node) => !state.reached.has(node));
+  for (const node of round.commands.keys()) state.reached.add(node);
+  if (round.kind === "attempt") {
+    if (!isHolding) return undefined;
+    // The attempt that began the hold has now reached a late node.
+    if (isFirstThere && round.commands.size < state.quorum) {
+      hold.keys.push(...done.flatMap(({ key }) => key ?? []));
+      round.kind = "unclear";
+      return undefined;
+    }
+    // One script can both acquire and extend. With a value that repeats, it may also begin the next hold.
+    const isKept = hold.keys.some((key) => key.until > round.at && (!isTokenless || done.some((each) => each.key === key)));
+    if (done.length === 0 || !isKept) return undefined;
+    round.kind = "extension";
+    round.doubt = hold.isUnique ? undefined : "unproven";
+    return hold;
+  }
+  if (isTokenless) {
+    const assigned = round.kind === "write" || round.kind === "unclear" ? undefined : open.assign(round);
+    if (assigned === "clean_up" && round.kind === "release") round.kind = "clean_up";
+    return assigned === "clean_up" ? undefined : assigned;
+  }
+  // A script that finds another token before its client ever had a key is an attempt.
+  const isRefused = done.length === 0 && [...round.commands.values()].some(({ key }) => key !== undefined);
+  if (round.kind === "extension" && !state.hadKey && isRefused) round.kind = "attempt";
+  // A script that only compares is a clean-up after a failed attempt, a release if the holder has lost its keys, and
+  // otherwise a read.
+  if (round.kind === "unclear" && (state.hasFailed || hasLostKeys(hold, round, state.quorum))) round.kind = "release";
+  if (round.kind === "release" && hold === undefined && state.hasFailed) round.kind = "clean_up";
+  if (round.kind !== "release" && round.kind !== "extension") return undefined;
+  // Only a random token can follow its own release harmlessly. A client that acquires with GET and SET may have been
+  // refused by that GET, and now clean up.
+  const mayBeCleanUp = hold?.isBlind && !hold.isUnique && findFirst(round).followsRead && done.length === 0;
+  if (hold === undefined ? latest?.isUnique !== true : mayBeCleanUp) round.doubt = "unproven";
+  return hold;
+}
+
+function applyUse(round: JudgedRound, hold: JoinedHold, state: TokenState, open: OpenHolds, setup: JudgeSetup): void {
+  const { quorum, askedCount } = state;
+  const isLate = round.at > hold.validUntil + CLOCK_ERROR_MS;
+  if (isLate && (hold.lapse === undefined || hold.lapse.use.kind === "read")) hold.lapse = { at: hold.validUntil, use: round };
+  if (round.kind === "read") return;
+  round.hold = hold;
+  hold.sender ??= round;
+  hold.uses.push(round);
+  hold.usedAt = round.at;
+  hold.isReleased = round.kind === "release";
+  if (hold.isReleased) return;
+  const done = listDone(round);
+  const needed = hold.outcome === "may_hold" ? Math.min(quorumOf(askedCount), hold.keys.length) : quorum;
+  const mayHaveQuorum = done.length + countMissing(round, setup) >= needed;
+  // Some holders then write their key to the nodes that lack it, and ask no others.
+  const isRefill = done.length > 0 && done.every(({ at, key }) => key?.from === at);
+  // Redisson renews each node on a timer of its own.
+  const isPartial = isRefill || done.some(({ isInTurn }) => isInTurn);
+  const kept = hold.keys.filter(({ node, until }) => isPartial && !round.commands.has(node) && until >= round.at);
+  const votes = done.length + kept.length;
+  round.outcome = votes >= quorum ? "quorum" : votes >= needed ? "may_hold" : mayHaveQuorum ? "unknown" : "failed";
+  // A constant also extends the key of another hold.
+  hold.keys.push(...done.flatMap(({ key }) => (key && open.listWith(key).length === 0 ? key : [])));
+  if (mayHaveQuorum) hold.validUntil = findValidUntil(round, hold.keys, quorum);
+}
+
+/** Records the other holds whose keys a round has deleted or replaced. */
+function noteVictims(round: JudgedRound, open: OpenHolds): void {
+  for (const { key, replaced, at, name } of listDone(round)) {
+    const taken = replaced ?? (key?.isDeleted && key.until === at ? key : undefined);
+    for (const hold of open.listWith(taken)) {
+      if (hold === round.hold) continue;
+      hold.lostTo ??= round;
+      hold.mayBeReleased ??= round.kind === "release" && round.doubt === "unproven";
+      const isCoHolder = replaced === undefined && round.hold?.keys.some((each) => each === taken);
+      if (!isCoHolder && name !== "removal") round.victims = [...new Set([...(round.victims ?? []), hold])];
+    }
+  }
 }
 
 function hasLostKeys(hold: JoinedHold | undefined, { commands }: Round, quorum: number): boolean {
@@ -138,17 +257,46 @@ function findValidUntil(round: Round, keys: readonly TimedKey[], quorum: number)
   return ends[Math.min(quorum, ends.length) - 1] ?? NEVER;
 }
 
-function countMissing({ at, commands }: Round, { listUntraced }: TokenSetup): number {
+function countMissing({ at, commands }: Round, { listUntraced }: JudgeSetup): number {
   return listUntraced(at).filter((node) => !commands.has(node)).length;
 }
 
-/** @param next the token's following rounds @returns `from`: when it first had enough keys */
-function judgeAttempt(
+/** Sets an attempt's outcome. @returns the hold that it begins */
+function judgeAttempt(round: JudgedRound, state: TokenState, setup: JudgeSetup): JoinedHold | undefined {
+  const { token } = round;
+  const done = listDone(round);
+  const { outcome: found, from } = findOutcome(round, state, setup);
+  // A client that has given up such a majority once needs more.
+  const outcome = found === "may_hold" && state.hasGivenUp ? "failed" : found;
+  state.hasGivenUp ||= outcome === "failed" && done.length >= quorumOf(state.askedCount) && !token.startsWith(INFERRED);
+  round.outcome = outcome;
+  state.hasFailed = outcome === "failed" || outcome === "too_late";
+  if (outcome === "failed" || outcome === "too_late") {
+    if (!state.hold?.keys.some(({ until }) => until > round.at)) state.hold = undefined;
+    return undefined;
+  }
+  const keys = done.flatMap(({ key }) => key ?? []);
+  const { isBlind = false, values = [] } = done[0] ?? {};
+  const validUntil = findValidUntil(round, keys, state.quorum);
+  state.hold = { ...createHold({ token, outcome, from, keys, validUntil }, values[0]), isBlind, sender: round };
+  return state.hold;
+}
+
+function createHold(
+  hold: Pick<JoinedHold, "token" | "outcome" | "from" | "keys" | "validUntil">,
+  value: string | undefined,
+): JoinedHold {
+  const isUnique = listRandomIds(value ?? "").length > 0;
+  return { ...hold, value, isUnique, isBlind: false, usedAt: hold.from, isReleased: false, uses: [] };
+}
+
+/** @returns `from`: when it first had enough keys */
+function findOutcome(
   round: Round,
-  next: readonly Round[],
-  setup: TokenSetup,
-  quorum: number,
+  { quorum, askedCount, rounds, judged }: TokenState,
+  setup: JudgeSetup,
 ): { readonly outcome: Outcome; readonly from: number } {
+  const next = rounds.slice(judged, judged + 3);
   // A key that refuses its own client's retry is no vote.
   const grants = listDone(round).map(({ at, key }) => ({ from: at, until: (key?.until ?? at) + setup.errorMs }));
   const findStart = (count: number): number | undefined =>
@@ -173,13 +321,13 @@ function judgeAttempt(
     retry !== undefined &&
     retry.at - (releasedAt < retry.at ? releasedAt : round.at) < Math.min(RETRY_MS_MAX, RENEWAL_SHARE_MIN * ttlMs);
   const keptMs = Math.min(...grants.map(({ until }) => until)) - setup.errorMs - round.at;
-  const isKept = setup.askedCount === 1 || keptMs > 2 * spreadMs + WORK_MS_MIN;
+  const isKept = askedCount === 1 || keptMs > 2 * spreadMs + WORK_MS_MIN;
   // A client that extends its keys twice, without asking for more, counts on them.
   const isExtended =
     !round.token.startsWith(INFERRED) &&
     next.length > 1 &&
     next.slice(0, 2).every((each) => each.kind === "extension" && listDone(each).length === grants.length);
-  const ownStart = findStart(isExtended ? Math.max(1, grants.length) : quorumOf(setup.askedCount));
+  const ownStart = findStart(isExtended ? Math.max(1, grants.length) : quorumOf(askedCount));
   if (grants.length + countMissing(round, setup) >= quorum) return { outcome: "unknown", from: round.at };
   return ownStart !== undefined && isKept && (isExtended || !isRetried)
     ? { outcome: "may_hold", from: ownStart }
@@ -189,33 +337,21 @@ function judgeAttempt(
 /** The hold of the keys from before the trace. Keys on a minority count only if their client extends them. */
 function findStartHold(
   token: string,
-  rounds: readonly Round[],
-  setup: TokenSetup,
-  quorum: number,
+  keys: readonly TimedKey[],
+  all: readonly Round[],
+  { rounds, quorum, askedCount }: TokenState,
+  { listUntraced }: JudgeSetup,
 ): JoinedHold | undefined {
-  const { startKeys: keys } = setup;
   const [first] = keys;
   if (first === undefined) return undefined;
+  const next = rounds[0] ?? all.find((round) => listDone(round).some(({ key }) => key === first));
   const isRetrying = rounds[0]?.kind === "attempt";
-  const isExtended = rounds[0]?.kind === "extension" && keys.length >= quorumOf(setup.askedCount);
-  const mayHaveQuorum = keys.length + setup.listUntraced(first.from).length >= quorum;
+  const isExtended = next?.kind === "extension" && keys.length >= quorumOf(rounds[0] ? askedCount : next.commands.size);
+  const mayHaveQuorum = keys.length + listUntraced(first.from).length >= quorum;
   if (keys.length < quorum && (isRetrying || !(isExtended || mayHaveQuorum))) return undefined;
   const outcome = keys.length >= quorum ? "quorum" : mayHaveQuorum ? "unknown" : "may_hold";
   const ends = keys.map(({ until, expiresAt = until }) => expiresAt).sort((a, b) => b - a);
-  // A plain DEL shows no token, so the deletion of every key may be the release.
-  const goneAt =
-    keys.every(({ isDeleted }) => isDeleted) && rounds.length === 0
-      ? Math.min(...keys.map(({ until }) => until))
-      : NEVER;
-  const validUntil = Math.min(ends[Math.min(quorum, keys.length) - 1] ?? NEVER, goneAt);
-  return {
-    token,
-    outcome,
-    from: Number.NEGATIVE_INFINITY,
-    keys: [...keys],
-    validUntil,
-    usedAt: first.from,
-    isReleased: false,
-    uses: [],
-  };
+  const validUntil = ends[Math.min(quorum, keys.length) - 1] ?? NEVER;
+  const hold = createHold({ token, outcome, from: -NEVER, keys: [...keys], validUntil }, first.value);
+  return { ...hold, usedAt: first.from };
 }

@@ -1,4 +1,4 @@
-// Joins one token's commands into *rounds*: the commands that a client sent to all nodes together, one on each node.
+// Joins the commands into *rounds*: the commands that a client sent to all nodes together, one on each node.
 
 import { groupedBy } from "@/lib/contract";
 import { CLOCK_ERROR_MS, type TimedCommand } from "./timeline";
@@ -8,6 +8,7 @@ const DELAY_MS_MAX = 5000;
 /** Commands that are this close were sent together, even if a trace began between them. */
 const SAME_ROUND_MS = 20;
 const LATE_MS_MIN = 100;
+const LONG_AGO = Number.NEGATIVE_INFINITY;
 /** The delay of a node is measured with this many commands. */
 const SAMPLE_MAX = 300;
 
@@ -65,38 +66,51 @@ export function omitEarlierRounds(commands: readonly TimedCommand[], from: numbe
 }
 
 /**
- * @param commands of one token, oldest first
+ * A node that ran as many alike commands as any other has skipped no round, however late they arrive. Another node's
+ * command belongs to the latest round, since a client may stop asking once a quorum is impossible.
+ *
+ * @param commands oldest first
  * @param startTimes by node: when its trace began
- * @returns its rounds, oldest first
+ * @returns their rounds, oldest first
  */
 export function joinRounds(commands: readonly TimedCommand[], startTimes: ReadonlyMap<string, number>): Round[] {
-  if (commands[0]?.isInTurn && commands.some(({ node }) => node !== commands[0]?.node)) return joinInTurn(commands);
-  const byRole = groupedBy(commands, ({ role }) => role);
-  return [...byRole.values()].flatMap((alike) => joinAlike(alike, startTimes)).sort((a, b) => a.at - b.at);
-}
-
-/**
- * A node that ran as many commands as any other has skipped no round, however late they arrive. Another node's command
- * belongs to the latest round, since a client may stop asking once a quorum is impossible.
- */
-function joinAlike(commands: readonly TimedCommand[], startTimes: ReadonlyMap<string, number>): Round[] {
-  const byNode = groupedBy(commands, ({ node }) => node);
-  const most = Math.max(...Array.from(byNode.values(), ({ length }) => length));
-  const rounds: Round[] = [];
-  const nextIndexes = new Map<string, number>();
+  const byToken = [...groupedBy(commands, ({ token }) => token).values()];
+  const inTurn = byToken.filter((own) => own[0].isInTurn && own.some(({ node }) => node !== own[0].node));
+  const joined = new Set(inTurn.flat());
+  const describe = ({ token, role, name }: TimedCommand): string => `${role} ${role === "write" ? name : ""} ${token}`;
+  const kinds = new Map(
+    Array.from(groupedBy(commands, describe), ([kind, alike]) => {
+      const byNode = groupedBy(alike, ({ node }) => node);
+      const most = Math.max(...Array.from(byNode.values(), ({ length }) => length));
+      return [kind, { byNode, most, rounds: [] as Round[], nextIndexes: new Map<string, number>() }];
+    }),
+  );
+  // By node and client: the start of its latest round there.
+  const reached = new Map<string, number>();
   for (const command of commands) {
-    const { node, at, role, token } = command;
+    const alike = kinds.get(describe(command));
+    if (alike === undefined || joined.has(command)) continue;
+    const { byNode, most, rounds, nextIndexes } = alike;
+    const { node, at, role, token, host, connectionName, isTokenless } = command;
+    const sender = `${node} ${host} ${connectionName}`;
     let index = nextIndexes.get(node) ?? 0;
     if (byNode.get(node)?.length !== most) index = Math.max(index, rounds.length - 1);
-    // The node's command of a round from before its trace was not seen, unless it is the next one to arrive.
-    const earliest = Math.max(at - DELAY_MS_MAX, Math.min(at - SAME_ROUND_MS, startTimes.get(node) ?? 0));
+    const earliest = Math.max(
+      at - DELAY_MS_MAX,
+      // The node's command of a round from before its trace was not seen, unless it is the next one to arrive.
+      Math.min(at - SAME_ROUND_MS, startTimes.get(node) ?? 0),
+      // Without a token, only the order of a client's commands keeps it out of a round that skipped this node.
+      (isTokenless ? (reached.get(sender) ?? LONG_AGO) : LONG_AGO) - SAME_ROUND_MS,
+    );
     while ((rounds[index]?.at ?? at) < earliest) index += 1;
     const round = rounds[index] ?? { kind: role, token, at, commands: new Map() };
     round.commands.set(node, command);
     rounds[index] = round;
     nextIndexes.set(node, index + 1);
+    reached.set(sender, round.at);
   }
-  return rounds;
+  const all = [...inTurn.flatMap(joinInTurn), ...[...kinds.values()].flatMap(({ rounds }) => rounds)];
+  return all.sort((a, b) => a.at - b.at);
 }
 
 /**

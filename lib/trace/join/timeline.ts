@@ -12,6 +12,7 @@ import {
 } from "../effect";
 import { listRandomIds } from "../effect/same-holder";
 import { matchSenders } from "./match-senders";
+import { areOtherClients, LOCAL_HOST } from "./senders";
 
 /** What a trace saw in one database of one node. */
 export interface CommandStream {
@@ -32,29 +33,41 @@ export interface TimedKey {
   readonly until: number;
   readonly isDeleted: boolean;
   readonly isTakenOver?: true | undefined;
+  /** Its library releases by setting a last TTL, and has or may have done so. */
+  readonly hasLastTtl: boolean;
   /** Of a key from before the trace: the end of the TTL that it had then, if that is certain. */
   expiresAt?: number | undefined;
   /** Undefined if no attempt wrote it, and its value is unknown. */
   token?: string | undefined;
+  /** Of a key from before the trace. */
+  value?: string | undefined;
 }
 
-export interface TimedCommand extends Omit<LockCommand, "key" | "role"> {
+export interface TimedCommand extends Omit<LockCommand, "key" | "replaced" | "role"> {
   readonly node: string;
   readonly database: number | null;
+  /** The time on its node's own clock. */
+  readonly nodeAt: number;
+  /** Empty for every local address. */
+  readonly host: string;
+  readonly connectionName: string | null;
   readonly key: TimedKey | undefined;
+  readonly replaced: TimedKey | undefined;
   role: CommandRole;
   /** The same for the commands of one client's attempts with one value. Where values cannot tell, it is inferred. */
   token: string;
   /** Its client is known to ask one node after another. */
   isInTurn?: boolean;
+  /** It has no value that tells its hold from those of others, so its token stands only for its sender. */
+  isTokenless?: boolean;
 }
 
 export interface Timeline {
   readonly commands: readonly TimedCommand[];
   /** The keys from before the trace. */
   readonly startKeys: readonly TimedKey[];
-  /** By database: how many of its commands have no token that the configured database has too. */
-  readonly otherDatabases: ReadonlyMap<number, number>;
+  /** By database: its commands without a token that the configured database has too. */
+  readonly otherDatabases: ReadonlyMap<number, readonly TimedCommand[]>;
   /** The tokens that one attempt wrote to several databases of a node. `commands` has only those in the configured one. */
   readonly copies: readonly Copies[];
 }
@@ -74,19 +87,23 @@ const SAME_ATTEMPT_MS = 500;
 /** Redisson's owner is a client's ID and a thread. Its RedLock has another client for each node. */
 const THREAD_OWNER = /^[0-9a-f-]{36}:(\d+)(?::write)?$/;
 
-export function createTimeline(streams: readonly CommandStream[]): Timeline {
-  const startValues = new Map<TimedKey, string | undefined>();
+export function createTimeline(
+  streams: readonly CommandStream[],
+  findName: (node: string, address: string) => string | null,
+): Timeline {
+  const startKeys: TimedKey[] = [];
   const all = streams.flatMap(({ node, database, commands, offsetMs }) => {
     const keys = new Map<ReplayedHold, TimedKey>();
     const toKey = (hold: ReplayedHold): TimedKey => {
-      const { from, until, isDeleted, isTakenOver } = hold;
-      const key = keys.get(hold) ?? { node, from: from + offsetMs, until: until + offsetMs, isDeleted, isTakenOver };
+      const { isDeleted, isTakenOver, lastTtl } = hold;
+      const [from, until] = [hold.from + offsetMs, hold.until + offsetMs];
+      const key = keys.get(hold) ?? { node, from, until, isDeleted, isTakenOver, hasLastTtl: lastTtl !== undefined };
       keys.set(hold, key);
       return key;
     };
     if (commands.start !== null && database === null) {
       const { key, value, expiresAt } = commands.start;
-      startValues.set(Object.assign(toKey(key), { expiresAt: expiresAt && expiresAt + offsetMs }), value);
+      startKeys.push(Object.assign(toKey(key), { expiresAt: expiresAt && expiresAt + offsetMs, value }));
     }
     // The fields are written out, since a spread is slow for the commands of a busy lock.
     return commands.list.map(
@@ -99,6 +116,14 @@ export function createTimeline(streams: readonly CommandStream[]): Timeline {
         ttlMs: each.ttlMs,
         script: each.script,
         row: each.row,
+        isBlind: each.isBlind,
+        isChecked: each.isChecked,
+        followsRead: each.followsRead,
+        isByWorkers: each.isByWorkers,
+        host: toHost(each.address).replace(LOCAL_HOST, ""),
+        connectionName: findName(node, each.address),
+        nodeAt: each.at,
+        replaced: each.replaced && toKey(each.replaced),
         node,
         database,
         at: each.at + offsetMs,
@@ -114,8 +139,8 @@ export function createTimeline(streams: readonly CommandStream[]): Timeline {
   );
   const isOurs = ({ database, values }: TimedCommand): boolean =>
     database === null || values.some((each) => ours.has(each));
-  const others = groupedBy(
-    all.filter((each) => !isOurs(each)),
+  const otherDatabases = groupedBy(
+    all.filter((each) => !isOurs(each) && each.role !== "read"),
     ({ database }) => database ?? 0,
   );
   const copies = findCopies(all, streams);
@@ -123,9 +148,8 @@ export function createTimeline(streams: readonly CommandStream[]): Timeline {
   const isCopy = ({ node, database, values }: TimedCommand): boolean =>
     database !== null && values.some((value) => copied.has(`${node} ${value}`));
   const commands = resolveRoles(all.filter((each) => isOurs(each) && !isCopy(each)));
-  assignTokens(commands, startValues, new Set(streams.map(({ node }) => node)).size);
-  const otherDatabases = new Map(Array.from(others, ([database, { length }]) => [database, length]));
-  return { commands, startKeys: [...startValues.keys()], otherDatabases, copies };
+  assignTokens(commands, startKeys, new Set(streams.map(({ node }) => node)).size);
+  return { commands, startKeys, otherDatabases, copies };
 }
 
 /** A job that visits each tenant's database in turn releases one key before it writes the next. */
@@ -165,73 +189,62 @@ function resolveRoles(commands: readonly TimedCommand[]): TimedCommand[] {
   });
 }
 
-function assignTokens(
-  commands: readonly TimedCommand[],
-  startValues: ReadonlyMap<TimedKey, string | undefined>,
-  nodeCount: number,
-): void {
-  const attempted = commands.flatMap(({ role, values }) => (role === "attempt" && values.length === 1 ? values : []));
-  const known = new Set([...attempted, ...startValues.values()]);
-  // A batch has the tokens of other locks too.
-  const findValue = ({ values, role }: TimedCommand): string | undefined =>
-    values.find((each) => known.has(each)) ?? (role === "attempt" || role === "extension" ? values[0] : undefined);
-  const byValue = groupedBy(commands, findValue);
-  const isShared = (value: string | undefined, uses: readonly TimedCommand[]): boolean => {
-    if (value === undefined || !mayBeToken(value)) return false;
-    const byNode = [...groupedBy(uses, ({ node }) => node).values()];
-    if (THREAD_OWNER.test(value) && nodeCount > 1) return byNode.length > 1;
-    const listHosts = (own: readonly TimedCommand[]) =>
-      own.filter(({ role }) => role === "attempt").map(({ address }) => toHost(address));
-    return byNode.every((own) => new Set(listHosts(own)).size <= 1);
-  };
-  const unshared: { command: TimedCommand; sender: string; host: string; group: string }[] = [];
-  for (const [value, uses] of byValue) {
-    const isToken = isShared(value, uses);
-    const thread = THREAD_OWNER.exec(value ?? "")?.[1];
+/** Whether a value belongs to one client, because no other tried to acquire with it on the same node. */
+function isOwnValue(value: string, uses: readonly TimedCommand[], nodeCount: number): boolean {
+  if (!mayBeToken(value)) return false;
+  const byNode = [...groupedBy(uses, ({ node }) => node).values()];
+  if (THREAD_OWNER.test(value) && nodeCount > 1) return byNode.length > 1;
+  // A heartbeat can come through several proxies. A script that stores a name acquires, whatever it found.
+  const isName = listRandomIds(value).length === 0;
+  return byNode.every((own) => {
+    const attempts = own.filter(({ role, isBlind, script }) => role === "attempt" || (isName && (isBlind || script?.stores)));
+    const first = attempts.find(({ connectionName }) => connectionName !== null) ?? attempts[0];
+    return !attempts.some((each) => areOtherClients(each, first ?? each));
+  });
+}
+
+function assignTokens(commands: readonly TimedCommand[], startKeys: readonly TimedKey[], nodeCount: number): void {
+  const acquires = ({ role, isBlind }: TimedCommand): boolean => role === "attempt" || isBlind;
+  const attempted = commands.flatMap((each) => (acquires(each) && each.values.length === 1 ? each.values : []));
+  const known = new Set([...attempted, ...startKeys.map(({ value }) => value)]);
+  const lastValues = new Map<string, string>();
+  const byValue = groupedBy(commands, (command) => {
+    const { values, role, node, address, isBlind } = command;
+    if (role === "write" && !isBlind) return undefined;
+    const last = lastValues.get(`${node} ${address}`) ?? "";
+    // Some libraries store their token inside a larger value, and their scripts have other arguments too.
+    const isLast = role !== "attempt" && values.some((each) => last.includes(each) || each.includes(last));
+    // A batch has the tokens of other locks too.
+    const value = values.find((each) => known.has(each)) ?? (isLast && mayBeToken(last) ? last : values[0]);
+    if (value !== undefined) lastValues.set(`${node} ${address}`, value);
+    return value;
+  });
+  const inferred: { command: TimedCommand; sender: string; group: string }[] = [];
+  for (const [value = "", uses] of byValue) {
+    const isOwn = isOwnValue(value, uses, nodeCount);
+    const thread = THREAD_OWNER.exec(value)?.[1];
     for (const command of uses) {
-      if (command.role === "write") continue;
-      if (isToken) command.token = value as string;
-      else if (value !== undefined || command.role === "attempt") {
-        const sender = `${command.node} ${thread === undefined ? command.address : value}`;
-        command.isInTurn = thread !== undefined;
-        unshared.push({ command, sender, host: toHost(command.address), group: `${thread ?? value}` });
-      }
+      command.token = value;
+      if (isOwn) continue;
+      const group = thread ?? `${command.connectionName} ${mayBeToken(value) ? value : ""}`;
+      command.isInTurn = thread !== undefined;
+      command.isTokenless = thread === undefined;
+      inferred.push({ command, group, sender: `${command.node} ${thread ? value : `${command.host} ${group}`}` });
     }
   }
   const matched = matchSenders(
-    unshared.map(({ command: { node, at, role, isDone }, ...rest }) => ({ node, at, role, isDone, ...rest })),
+    inferred.map(({ command: { node, at, role, isDone, host }, ...rest }) => ({ node, at, role, isDone, host, ...rest })),
   );
-  for (const { command, sender } of unshared) command.token = INFERRED + matched.get(sender);
+  for (const { command, sender } of inferred) command.token = INFERRED + matched.get(sender);
 
-  for (const [key, value] of startValues) {
-    const user = commands.find((each) => each.key === key && each.isDone && each.token !== "" && each.role !== "write");
-    const thread = nodeCount > 1 ? THREAD_OWNER.exec(value ?? "")?.[1] : undefined;
-    const sender = matched.get(`${key.node} ${value}`);
-    key.token = user?.token ?? (sender && INFERRED + sender) ?? (thread && `${INFERRED}thread ${thread}`) ?? value;
+  for (const key of startKeys) {
+    const isUse = (each: TimedCommand): boolean =>
+      each.key === key && each.isDone && each.role !== "write" && !each.isTokenless;
+    const thread = nodeCount > 1 ? THREAD_OWNER.exec(key.value ?? "")?.[1] : undefined;
+    const sender = matched.get(`${key.node} ${key.value}`);
+    const ofThread = (sender && INFERRED + sender) ?? (thread && `${INFERRED}thread ${thread}`);
+    key.token = commands.find(isUse)?.token ?? ofThread ?? key.value;
   }
-  assignTokensByConnection(commands);
-}
-
-/** A command without a known token belongs to its connection's last one, or to the key's if their hosts are the same. */
-function assignTokensByConnection(commands: readonly TimedCommand[]): void {
-  const lastTokens = new Map<string, string>();
-  const writers = new Map<TimedKey | undefined, string>();
-  for (const command of commands) {
-    const { node, address, key, role, isDone, values } = command;
-    const connection = `${node} ${address}`;
-    if (role === "attempt" && isDone && key !== undefined) {
-      key.token ??= command.token;
-      writers.set(key, toHost(address));
-    }
-    if (command.token === "" && role !== "write") {
-      const ofKey = isDone && writers.get(key) === toHost(address) ? key?.token : undefined;
-      // Redisson's threads share a pool, over which the holder sets its lease with a script that has no token.
-      const isLease = role === "extension" && command.script !== null && isDone;
-      const ofHolder = isLease && (writers.get(key) ?? toHost(address)) === toHost(address) ? key?.token : undefined;
-      command.token = ofHolder ?? lastTokens.get(connection) ?? ofKey ?? values[0] ?? "";
-      if (command.token === "") command.role = "write";
-    }
-    if (command.role === "write") command.token = `${INFERRED}${toHost(address)} ${command.name}`;
-    else lastTokens.set(connection, command.token);
-  }
+  for (const command of commands)
+    if (acquires(command) && command.isDone && command.key !== undefined) command.key.token ??= command.token;
 }

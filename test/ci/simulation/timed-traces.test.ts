@@ -36,7 +36,8 @@ function expectNoMistake(key: string, calls: readonly RecordedCall[], toAddress:
   const join = joinAttempts({
     nodes: [{ node: "a", period: { from: 0, until: durationMs, isComplete: true }, errorMs: 1 }],
     streams: [{ node: "a", database: null, commands: lockCommands, offsetMs: 0 }],
-    findEngineClient: () => null,
+    isLock: true,
+findEngineClient: () => null,
     isOneServer: () => false,
   });
   const totals = { ...summary, reading: null, commands: commands.map((row) => ({ ...row, name: null })) };

@@ -32,6 +32,7 @@ export function replayJoined(recording: RedlockRecording, clocks: readonly NodeC
     streams: nodes.flatMap(({ node, lines }, index) =>
       lines === null ? [] : { node, ...replayNode(recording, lines, clocks[index] ?? EXACT) },
     ),
+    isLock: true,
     findEngineClient: () => null,
     isOneServer: () => false,
   });

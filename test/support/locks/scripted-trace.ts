@@ -1,9 +1,8 @@
 // Plays clients against imitated nodes, and passes what MONITOR would print through every step of a trace.
 
 import type { Rising } from "@/lib/contract";
-import { joinAttempts, listClients, listFindings, type TraceFacts, toAnswer, toTimeline } from "@/lib/trace";
-import { CallReader, OtherDatabases, Traffic } from "@/lib/trace/effect";
-import { toMonitorLine } from "./monitor-line";
+import type { TraceFacts } from "@/lib/trace";
+import { traceLines } from "./trace-lines";
 
 export const KEY = "lock:stock";
 const EPOCH_MS = 1_800_000_000_000;
@@ -126,46 +125,7 @@ export function playTrace(setup: Setup, play: (stage: Stage) => void) {
   const before = new Map([...lines.keys()].map((node) => [node, read(node)]));
   play(stage);
   stage.wait(EDGE_MS);
-  const durationMs = readTime();
-  const traced = Array.from(lines, ([node, own]) => {
-    const traffic = new Traffic(KEY, {
-      readBefore: () => before.get(node),
-      mayBeStale: () => false,
-      showsScripts: () => true,
-    });
-    const [reader, others] = [new CallReader(0, (call) => traffic.add(call)), new OtherDatabases(KEY, 0)];
-    reader.lacksComparisons = setup.lacksComparisons === true;
-    for (const { at, text } of own) for (const each of [reader, others]) each.add(toMonitorLine(text), at);
-    reader.end();
-    const [{ trace }] = traffic.list() as [ReturnType<Traffic["list"]>[number]];
-    const summary = trace.summarize(read(node), false, durationMs);
-    const streams = [{ database: null, commands: summary.lockCommands }, ...others.list(durationMs)];
-    const commands = summary.commands.map((row) => ({ ...row, name: null }));
-    return { node, streams, totals: { ...summary, commands, reading: read(node) }, ...traffic.describeOtherLocks() };
-  });
-  const join = joinAttempts({
-    nodes: traced.map((each) => ({ ...each, period: { from: 0, until: durationMs, isComplete: true }, errorMs: 1 })),
-    streams: traced.flatMap(({ node, streams }) => streams.map((each) => ({ ...each, node, offsetMs: 0 }))),
-    findEngineClient: () => null,
-    isOneServer: () => false,
-  });
-  const { rising = [], laggingNodes = [] } = setup;
-  const facts: TraceFacts = {
-    join,
-    node: "a",
-    totals: traced[0]?.totals ?? null,
-    durationMs,
-    rising,
-    laggingNodes,
-  };
-  const found = listFindings(facts);
-  const answer = toAnswer(facts, found, []);
-  const clients = listClients({ facts, toUnixTime: Math.round, toCommand: () => null });
-  return {
-    ...answer,
-    found,
-    lanes: toTimeline(facts, Math.round).lanes,
-    text: [answer.summary ?? [], ...answer.findings.map(({ text, fix }) => `${text} ${fix}`)].flat().join("\n"),
-    rows: clients.flatMap(({ label, rows }) => rows.map((row) => `${label} ${row.label}: ${row.result}`)),
-  };
+  const nodes = Array.from(lines, ([node, own]) => ({ node, lines: own, before: before.get(node) ?? read(node), after: read(node) }));
+  const { rising, laggingNodes, lacksComparisons } = setup;
+  return traceLines(KEY, nodes, { from: 0, until: readTime(), epochMs: EPOCH_MS, rising, laggingNodes, lacksComparisons });
 }

@@ -1,9 +1,9 @@
 // Passes what MONITOR printed on each node through every step of a lock's trace.
 
-import { interpretKey } from "@/lib/api/actions/traces/trace-conclusions";
+import { interpretKey, isLock } from "@/lib/api/actions/traces/trace-conclusions";
 import type { Rising } from "@/lib/contract";
 import { findHarm } from "@/lib/locks";
-import type { KeyReading } from "@/lib/masters";
+import type { KeyReading, TracedKey } from "@/lib/masters";
 import { layoutsWith } from "@/lib/masters/layouts";
 import {
   joinAttempts,
@@ -46,7 +46,7 @@ export function traceLines(resource: string, nodes: readonly NodeLines[], setup:
   const durationMs = until - from;
   const traced = nodes.map(({ node, lines, names, roundTripMs = 0, before, after }) => {
     const findName = (address: string) => names?.get(address) ?? null;
-    const context = { readBefore: () => before, mayBeStale: () => false, showsScripts: () => true, findName };
+    const context = { readBefore: () => before, mayBeStale: () => false, showsScripts: () => true };
     const traffic = new Traffic(resource, context);
     const [reader, others] = [new CallReader(0, (call) => traffic.add(call)), new OtherDatabases(resource, 0)];
     reader.lacksComparisons = setup.lacksComparisons === true;
@@ -78,12 +78,13 @@ export function traceLines(resource: string, nodes: readonly NodeLines[], setup:
         node,
         offsetMs: origin === null ? from : origin - epochMs,
       })),
-      totals: interpretKey(key, undefined, LAYOUTS),
+      totals: interpretKey(key as unknown as TracedKey, undefined, LAYOUTS),
     };
   });
   const join = joinAttempts({
     nodes: traced,
     streams: traced.flatMap(({ streams }) => streams),
+    isLock: isLock(resource, undefined),
     findEngineClient: () => null,
     isOneServer: () => false,
   });

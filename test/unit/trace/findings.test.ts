@@ -53,20 +53,6 @@ const CASES: Record<string, Case> = {
       });
     },
   },
-  overwritten_by_other: {
-    says: /^10.0.0.12 wrote over the key of 10.0.0.11/,
-    play({ client, repeat, wait }, isFault) {
-      repeat(3, 300, (index) => {
-        client(11).acquire(ALL, token(index));
-        wait(100);
-        if (!isFault) client(11).release(ALL, token(index));
-        client(12).overwrite(ALL, token(10 + index));
-        wait(100);
-        if (isFault) client(11).release(ALL, token(index));
-        client(12).release(ALL, token(10 + index));
-      });
-    },
-  },
   removed_ttl: {
     says: /^10.0.0.11 removed the lock's TTL with SET/,
     play({ client, wait }, isFault) {
@@ -91,8 +77,22 @@ const CASES: Record<string, Case> = {
       holder.release(ALL, A);
     },
   },
-  unchecked_delete: {
-    says: /apparently by a client whose own TTL had run out/,
+  "unconditional_write, over a holder": {
+    says: /^10.0.0.12 wrote over the key of 10.0.0.11/,
+    play({ client, repeat, wait }, isFault) {
+      repeat(3, 300, (index) => {
+        client(11).acquire(ALL, token(index));
+        wait(100);
+        if (!isFault) client(11).release(ALL, token(index));
+        client(12).overwrite(ALL, token(10 + index));
+        wait(100);
+        if (isFault) client(11).release(ALL, token(index));
+        client(12).release(ALL, token(10 + index));
+      });
+    },
+  },
+  "deleted_by_other, after an expiry": {
+    says: /^The work of 10.0.0.11 outlasts the TTL.*\n10.0.0.11 deleted the keys of 10.0.0.12. After its own TTL had run out/,
     setup: ONE,
     play({ client, wait }, isFault) {
       client(11).acquire(ALL, A, 200);
@@ -101,6 +101,22 @@ const CASES: Record<string, Case> = {
       wait(300);
       client(12).acquire(ALL, B);
       if (isFault) client(11).delete(ALL);
+    },
+  },
+  "outlasts_ttl, with DEL": {
+    setup: ONE,
+    says: /^The work of 10.0.0.11 outlasts the TTL/,
+    play({ client, wait }, isFault) {
+      client(11).acquire(ALL, A, 200);
+      wait(isFault ? 500 : 100);
+      client(11).delete(ALL);
+    },
+  },
+  "unconditional_write, in a pool": {
+    setup: ONE,
+    says: /connection pool would look the same/,
+    play({ client, repeat }, isFault) {
+      repeat(4, 300, (index) => client(11, { port: isFault ? 1 + (index % 2) : 1 }).overwrite(ALL, "locked"));
     },
   },
   mismatched_release: {
@@ -315,15 +331,6 @@ const CASES: Record<string, Case> = {
       client(11).send(ALL, ["EXPIRE", KEY, 10]);
     },
   },
-  late_holder: {
-    setup: ONE,
-    says: /^1 holder tried to release or renew the lock after losing it/,
-    play({ client, wait }, isFault) {
-      client(11).acquire(ALL, A, 200);
-      wait(isFault ? 500 : 100);
-      client(11).delete(ALL);
-    },
-  },
   deadlock: {
     says: /^10.0.0.11 and 10.0.0.12 may be deadlocked: 10.0.0.11 holds this lock and keeps asking for lock:order/,
     play({ client, repeat }, isFault) {
@@ -354,13 +361,6 @@ const CASES: Record<string, Case> = {
         if (isFault) client(11).send(ALL, ["EVALSHA", "lock", 1, KEY, token(index), 10_000]);
         else client(11).acquireByScript(ALL, token(index));
       });
-    },
-  },
-  overwrites: {
-    setup: ONE,
-    says: /connection pool would look the same/,
-    play({ client, repeat }, isFault) {
-      repeat(4, 300, (index) => client(11, { port: isFault ? 1 + (index % 2) : 1 }).overwrite(ALL, "locked"));
     },
   },
   counter: {
@@ -424,10 +424,11 @@ const CASES: Record<string, Case> = {
 };
 
 test("every rule has a case", () => {
-  expect(Object.keys(CASES).sort()).toEqual(RULES.map(({ kind }) => kind).sort());
+  expect(Object.keys(CASES).filter((name) => !name.includes(",")).sort()).toEqual(RULES.map(({ kind }) => kind).sort());
 });
 
-describe.each(Object.entries(CASES))("%s", (kind, { setup, healthy, says, play }) => {
+describe.each(Object.entries(CASES))("%s", (name, { setup, healthy, says, play }) => {
+  const [kind] = name.split(",");
   const setups = setup === undefined ? [{}, ONE] : [setup];
 
   test.each(setups)("is found in its fault %j", (each) => {

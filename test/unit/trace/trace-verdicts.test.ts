@@ -4,14 +4,14 @@ import { assert, describe, expect, test } from "vitest";
 import { toCommandList } from "@/lib/api/actions/traces/trace-commands";
 import { formatTraceCommands } from "@/lib/contract";
 import type { KeyReading } from "@/lib/masters";
-import { joinAttempts, listConclusions, listFindings, listNotes, toAnswer } from "@/lib/trace";
+import { joinAttempts, listConclusions, listFindings, toAnswer } from "@/lib/trace";
 import { Traffic } from "@/lib/trace/effect/traffic";
 import { CallReader } from "@/lib/trace/parse/calls";
 import { INVALID_COMMANDS, VALID_COMMANDS } from "../../support/locks/command-validity";
 import { toMonitorLine } from "../../support/locks/monitor-line";
 
 const TOKEN = "0a1b2c3d-token";
-const WARNING = /could work at once|cannot follow|at the same time|deleted the keys|outlasts the TTL/;
+const WARNING = /could work at once|cannot follow|at the same time|deleted the keys|outlasts? the TTL/;
 
 /**
  * Replays commands on a key that is absent at the end.
@@ -25,7 +25,6 @@ function replay(lines: readonly string[], resource = "k", before: Partial<KeyRea
   const traffic = new Traffic(resource, {
     readBefore: () => ({ ...reading, ...before }),
     showsScripts: () => true,
-    findName,
   });
   const reader = new CallReader(0, (call) => traffic.add(call));
   for (const [index, line] of lines.entries()) {
@@ -49,6 +48,7 @@ function replay(lines: readonly string[], resource = "k", before: Partial<KeyRea
   const join = joinAttempts({
     nodes: [{ node: "a", period: { from: -200, until: durationMs + 200, isComplete: true }, errorMs: 1, findName }],
     streams: [{ node: "a", database: null, commands: summary.lockCommands, offsetMs: 0 }],
+    isLock: true,
     findEngineClient: () => null,
     isOneServer: () => false,
   });
@@ -60,7 +60,7 @@ function replay(lines: readonly string[], resource = "k", before: Partial<KeyRea
     steps: key.steps.map(({ kind }) => kind),
     table: formatTraceCommands(toCommandList(key, 0, false), 0).join("\n"),
     conclusions,
-    text: [...conclusions, ...listNotes(toAnswer(facts, found, []))].join("\n"),
+    text: [...conclusions, ...toAnswer(facts, found, []).findings.map(({ text, fix }) => `${text} ${fix}`)].join("\n"),
   };
 }
 

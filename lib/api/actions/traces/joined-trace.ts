@@ -7,7 +7,6 @@ import {
   type Finding,
   joinAttempts,
   listClients,
-  listJoinedFindings,
   listOmissions,
   summarize,
   type TraceFacts,
@@ -21,26 +20,25 @@ import { listIndependent } from "./trace-nodes";
 /**
  * What the rules need besides one node's totals. The join's clock is that of `performance.now()`.
  *
- * @param resource null for a trace of all keys, whose join is empty
  * @param traced what each traced node saw
  */
 export function joinNodes(
   cluster: ClusterServices,
-  resource: string | null,
+  { resource: key, isLock }: { readonly resource: string; readonly isLock: boolean },
   traced: ReadonlyMap<Master, NodeCommands | null>,
 ): Pick<TraceFacts, "join" | "rising" | "laggingNodes"> {
   const { inventory, layouts, masters } = cluster;
   const independent = listIndependent(masters);
   // A copy of another node is traced only on request, or as the last resort.
   const isCopy = [...traced.keys()].some((master) => !independent.includes(master));
-  const joined = resource === null ? [] : isCopy ? [...traced.keys()] : independent;
-  const key = resource ?? "";
+  const joined = isCopy ? [...traced.keys()] : independent;
   const join = joinAttempts({
     nodes: joined.map((master) => ({ node: master.id, period: null, errorMs: 0, ...traced.get(master) })),
     streams: joined.flatMap(
       (master) =>
         traced.get(master)?.streams.map((each) => ({ ...each, node: master.id, ownDatabase: master.database })) ?? [],
     ),
+    isLock,
     findEngineClient: (token) => inventory.clients.findById(parseToken(token)?.clientId ?? ""),
     isOneServer(token) {
       const sample = { key, type: "string", value: unescapeBytes(token), elements: null, hasExpiry: true };
@@ -82,14 +80,13 @@ export function toJoinedTrace(
       server: findShard(masters.find(({ id }) => id === node)?.status(), resource)?.address,
       traced: isTracedThroughout ? "throughout" : period === null ? "no" : "partly",
     })),
-    findings: listJoinedFindings(found),
     summary: summarize(facts, found),
     clients: listClients({
       facts,
       toUnixTime,
       toCommand({ at, address, row }) {
         const commands = row ? [{ ...row, at, until: at, count: 1, address, name: null, argumentsVary: false }] : [];
-        const key = { resource, commands, omittedCommands: 0, valueAtStart: null, mistakes: [] };
+        const key = { resource, commands, omittedCommands: 0, valueAtStart: null };
         return toCommandList(key, epochOffsetMs, showsValues, letters).commands[0] ?? null;
       },
     }),

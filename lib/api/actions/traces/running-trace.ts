@@ -7,7 +7,7 @@ import { listFindings, type TraceFacts, toAnswer } from "@/lib/trace";
 import type { ActionContext, ClusterServices, ConsoleServices } from "../context";
 import { joinNodes, toJoinedTrace } from "./joined-trace";
 import { type Letters, toCommandList } from "./trace-commands";
-import { interpretRows } from "./trace-conclusions";
+import { interpretRows, isLock } from "./trace-conclusions";
 
 /** A join blocks the console, and a page asks for one several times a second. The final answer joins more. */
 const JOINED_COMMANDS_MAX = 750;
@@ -74,11 +74,11 @@ export const readRunningTrace = endpoint("GET /trace/running", {
     if (trace === null || trace.resource === null || seen === undefined) return { trace: null };
     const { resource, letters } = trace;
     const { startedAt } = seen;
-    const key = { ...seen, resource, commands: interpretRows(seen.commands, resource, undefined), mistakes: [] };
+    const key = { ...seen, resource, commands: interpretRows(seen.commands, resource, undefined) };
     // A direct command asks within its own process, and its trace keeps values only if it may print them.
     const showsValues = context.caller.isDirect === true;
     const { cluster } = context;
-    const joined = joinSoFar(cluster, trace, new Map(nodes.map((each) => [each.master, each.seen])));
+    const joined = joinSoFar(cluster, trace, resource, new Map(nodes.map((each) => [each.master, each.seen])));
     const facts = { ...joined, node: seen.master.id, totals: null, durationMs: cluster.wallClock() - startedAt };
     const found = listFindings(facts).filter((each) => maySeeFinding(context.caller.person, each));
     const list = toCommandList(key, startedAt, showsValues, letters);
@@ -103,6 +103,7 @@ export const stopRunningTrace = endpoint("DELETE /trace/running", {
 function joinSoFar(
   cluster: ClusterServices,
   trace: RunningTrace,
+  resource: string,
   traced: ReadonlyMap<Master, NodeCommands | null>,
 ): Joined {
   const streams = [...traced.values()].flatMap((seen) => seen?.streams ?? []);
@@ -120,7 +121,7 @@ function joinSoFar(
     traced,
     ([master, seen]) => [master, seen && { ...seen, streams: seen.streams.map(cut) }] as const,
   );
-  const joined = joinNodes(cluster, trace.resource, new Map(first));
+  const joined = joinNodes(cluster, { resource, isLock: isLock(resource, undefined) }, new Map(first));
   if (joined.join.omittedCommands > 0) trace.full = { joined, count: total - joined.join.omittedCommands };
   return joined;
 }

@@ -2,11 +2,12 @@
 
 import { type CommandList, countOf, readableKey, type TraceCommand, type TraceValue } from "@/lib/contract";
 import type { TracedKey } from "@/lib/masters";
-import type { Mistake, SentArgument, SentCommand, SentValue } from "@/lib/trace/effect";
+import type { TracedConclusion } from "@/lib/trace";
+import type { SentArgument, SentCommand, SentValue } from "@/lib/trace/effect";
 import { formatWord } from "../queries/format-value";
 
 /** The conclusion that can rest on a row with this effect. */
-const CONCLUSIONS: Partial<Record<NonNullable<TraceCommand["effect"]>, Mistake["kind"]>> = {
+const CONCLUSIONS: Partial<Record<NonNullable<TraceCommand["effect"]>, TracedConclusion["kind"]>> = {
   overwrote: "unconditional_write",
   renewed: "unconditional_write",
   mismatch: "mismatched_release",
@@ -24,7 +25,7 @@ export type Letters = Map<string, string>;
  * @param letters those that earlier lists of this trace have used. New ones are added to it.
  */
 export function toCommandList(
-  key: Pick<TracedKey, "resource" | "commands" | "omittedCommands" | "valueAtStart" | "mistakes">,
+  key: Pick<TracedKey, "resource" | "commands" | "omittedCommands" | "valueAtStart"> & { readonly conclusions?: readonly TracedConclusion[] },
   startedAt: number,
   showsValues: boolean,
   letters: Letters = new Map(),
@@ -61,7 +62,7 @@ export function toCommandList(
     args: sent.args.map(toArgument),
     ...(sent.isInvalid && { isInvalid: true }),
   });
-  const moments = new Map(key.mistakes.map((each) => [each.kind, new Set("moments" in each ? each.moments : [])]));
+  const moments = new Map(key.conclusions?.map((each) => [each.kind, new Set(each.moments)]));
 
   const valueAtStart = key.valueAtStart && toValue(key.valueAtStart);
   const commands = key.commands.map((row): TraceCommand => {

@@ -30,7 +30,7 @@ import {
   type Finding,
   findLastKey,
   listFindings,
-  listNotes,
+  listConclusions,
   type TraceFacts,
   toAnswer,
 } from "@/lib/trace";
@@ -41,7 +41,7 @@ import { recorded } from "../record";
 import { joinNodes, toJoinedTrace } from "./joined-trace";
 import { asRunningTrace } from "./running-trace";
 import { type Letters, toCommandList } from "./trace-commands";
-import { conclude, interpretKey, markOutdated } from "./trace-conclusions";
+import { conclude, interpretKey, isLock, markOutdated } from "./trace-conclusions";
 import { mayRefuse, toFinding } from "./trace-findings";
 import {
   describeRisks,
@@ -140,7 +140,6 @@ export const trace = endpoint("POST /locks/{id}/trace", {
       conclusions: selectConclusions(traced, resource),
       ...{ clients: toClients(key), node, startedAt, durationMs: traced.durationMs, endedBy },
       rising: findRising(context),
-      notes: listNotes(described.answer).filter((note) => !described.joined.notes.includes(note)),
     };
   },
 });
@@ -257,13 +256,6 @@ async function runTrace(
       await clientsRead;
       const progress = [...running.progress].find(([{ id }]) => id === all.node)?.[1];
       const startedAt = progress?.startedAt ?? Math.round(wallClock() - all.elapsedMs);
-      const seen = [...all.answers].flatMap(([master, each]) =>
-        each?.kind === "traced" ? [[master, each.seen] as const] : [],
-      );
-      // On a busy lock, the join, the findings and the table are each slow, so other requests run between them.
-      await yieldTurn();
-      const joined = joinNodes(context.cluster, resource, new Map(seen));
-      await yieldTurn();
       const nodeNotes = plan.areAllTraced ? listNodeNotes(listIndependent(masters), all) : (plan.notes ?? []);
       const refused = all.keys.filter((key) => key.refused.count > 1 && mayRefuse(key, layouts));
       refused.sort((a, b) => b.refused.count - a.refused.count);
@@ -273,14 +265,23 @@ async function runTrace(
       const earlier = isComplete ? inventory.traces.listBlocking(node, all.durationMs) : [];
       const givenUp = earlier.filter((finding) => !all.keys.some((key) => key.resource === finding.resource));
       const locks = await inventory.lookup.readLocks([...selected, ...givenUp].map((each) => each.resource));
-      const keys = selected.map((each): JudgedKey => {
-        const totals = interpretKey(each, locks.get(each.resource), layouts);
+      const keys: JudgedKey[] = [];
+      for (const key of selected) {
+        const lock = locks.get(key.resource);
+        const seen = [...all.answers].flatMap(([master, answer]) =>
+          answer?.kind === "traced" ? [[master, (master.id === node ? key : answer.keys[0])?.seen ?? null] as const] : [],
+        );
+        // On a busy lock, the join, the findings and the table are each slow, so other requests run between them.
+        await yieldTurn();
+        const joined = joinNodes(context.cluster, { ...key, isLock: isLock(key.resource, lock) }, new Map(seen));
+        await yieldTurn();
+        const totals = interpretKey(key, lock, layouts);
         const facts = { ...joined, node, totals, durationMs: all.durationMs };
         // A replica sees only the writes that succeeded, all from its primary's address.
         const isShown = (found: Finding): boolean =>
           maySeeFinding(context.caller.person, found) && !(all.isReplica && found.level === "remark");
-        return { ...totals, facts, found: listFindings(facts).filter(isShown) };
-      });
+        keys.push({ ...totals, facts, found: listFindings(facts).filter(isShown) });
+      }
       const findings = [
         ...keys
           .filter((key) => !endsWithFailedAttempt(key))
@@ -288,8 +289,8 @@ async function runTrace(
         ...givenUp.map((finding) => ({ ...finding, waiters: 0, waitedMs: 0, isBlocking: false })),
       ].filter((finding) => locks.get(finding.resource)?.holder?.fingerprint === finding.fingerprint);
       const conclusions = keys.flatMap((key) => [
-        ...conclude(key, key.found, startedAt, all.durationMs),
-        ...markOutdated(inventory.conclusions.listLatest(key.resource, startedAt), key, key.found),
+        ...conclude(key.resource, key.found, startedAt, all.durationMs),
+        ...markOutdated(inventory.conclusions.listLatest(key.resource, startedAt), key),
       ]);
       // Viewers can read the audit log, so it gets no addresses, and no names of keys that may not be locks.
       const isPublic = (each: { readonly resource: string; readonly confirms?: boolean }): boolean =>
@@ -356,7 +357,7 @@ function describeKey(
 ): CommandList & Required<Pick<Trace, "joined" | "answer">> {
   const { resource, facts, found } = key;
   return {
-    ...toCommandList(key, startedAt, showsValues, letters),
+    ...toCommandList({ ...key, conclusions: listConclusions(found) }, startedAt, showsValues, letters),
     joined: toJoinedTrace(cluster, facts, found, { resource, showsValues, letters, notes: nodeNotes }),
     answer: toAnswer(facts, found, [...nodeNotes, ...notes]),
   };

@@ -100,16 +100,6 @@ export const joinedTraceSchema = z
         }),
       )
       .describe("The independent masters."),
-    findings: z
-      .array(
-        z.strictObject({
-          kind: z
-            .enum(["overlap", "nodes_missed", "too_late", "no_quorum", "keys_left", "databases", "ttls"])
-            .describe("What was seen."),
-          text: z.string(),
-        }),
-      )
-      .describe("Up to three things that were seen, and that healthy contention does not cause."),
     summary: z.string().describe("Who had the lock, and who was refused."),
     clients: z
       .array(

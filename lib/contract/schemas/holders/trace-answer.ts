@@ -33,7 +33,7 @@ export const traceAnswerSchema = z
     details: z.array(z.string()).describe("Further explanations, which do not change what to do."),
   })
   .meta({ title: "TraceAnswer" })
-  .describe("The one answer of the trace. `notes`, `conclusions` and the sentences in `joined` are derived from it.");
+  .describe("The one answer of the trace. `conclusions` are derived from its findings.");
 export type TraceAnswer = z.infer<typeof traceAnswerSchema>;
 
 export const traceWarningSchema = z

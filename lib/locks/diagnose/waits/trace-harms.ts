@@ -3,12 +3,18 @@
 
 import * as z from "zod";
 import type { AuditEntry, TraceWarning } from "@/lib/contract";
-import { concealFinding, type Finding, isComplete, selectFindings, type TraceFacts, wordFinding } from "@/lib/trace";
+import { concealFinding, disproves, type Finding, selectFindings, type TraceFacts, wordFinding } from "@/lib/trace";
 import { RecentMap } from "../../common/recent-map";
 import { hashName } from "./conclusions";
 
 const LOCKS_MAX = 1000;
 const KEPT_MS = 3_600_000;
+
+/** Kinds that stored entries may have, as the findings that now state them. */
+const STORED_KINDS: Readonly<Record<string, Partial<Finding>>> = {
+  overwritten_by_other: { kind: "unconditional_write" },
+  unchecked_delete: { kind: "deleted_by_other", count: 0, variant: "other", items: ["DEL"] },
+};
 
 const findingSchema = z
   .object({
@@ -22,7 +28,8 @@ const findingSchema = z
     variant: z.string(),
   })
   .partial()
-  .extend({ kind: z.string(), level: z.literal("harm") });
+  .extend({ kind: z.string(), level: z.literal("harm") })
+  .transform((finding) => ({ ...finding, ...STORED_KINDS[finding.kind] }));
 const detailsSchema = z.object({
   harm: z.object({
     resource: z.string(),
@@ -44,10 +51,8 @@ export interface TracedHarm {
 
 /** A trace's first harmful finding. Null if it saw the lock work without harm, and undefined if it proves neither. */
 export function findHarm(facts: TraceFacts, found: readonly Finding[]): Finding | null | undefined {
-  const isHarm = ({ level }: Finding): boolean => level === "harm";
-  if (found.some(isHarm)) return selectFindings(found).find(isHarm);
-  const hasQuorum = facts.join.clients.some(({ rounds }) => rounds.some(({ outcome }) => outcome === "quorum"));
-  return hasQuorum && isComplete(facts, found) ? null : undefined;
+  const harm = selectFindings(found).find(({ level }) => level === "harm");
+  return harm ?? (disproves(facts, found) ? null : undefined);
 }
 
 /** Null if the harm is disproved, too old, or of a kind that a later version has stored. */

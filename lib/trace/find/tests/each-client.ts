@@ -15,12 +15,13 @@ export function eachClient(test: (client: JoinedClient, facts: TraceFacts) => Fo
       return found === null ? [] : { ...found, clients: [client.label] };
     });
     const groups = groupedBy(all, (each) =>
-      JSON.stringify([each.level, each.nodes, each.variant, each.items, each.databases]),
+      JSON.stringify([each.level, each.nodes, each.variant, each.items, each.databases, each.provesOverlap]),
     );
     return Array.from(groups.values(), (alike) => ({
       ...alike[0],
       clients: alike.flatMap(({ clients }) => clients),
       others: distinct(alike.flatMap(({ others = [] }) => others)),
+      moments: alike.flatMap(({ moments = [] }) => moments),
       count: alike.reduce((sum, { count = 0 }) => sum + count, 0),
     }));
   };

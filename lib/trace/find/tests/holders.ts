@@ -1,150 +1,94 @@
-// The tests for holds that overlapped, or lost their keys.
+// The tests for holds that overlapped, lost their keys, or expired.
 
 import { groupedBy, joinWithAnd } from "@/lib/contract";
-import { toHost } from "../../effect";
-import type { Join } from "../../join/join";
 import { formatMs } from "../../join/measures";
 import type { JoinedHold, JudgedRound } from "../../join/outcomes";
+import { type Deletion, findEnd, isProof, listLostNodes, type Overlap } from "../../join/overlaps";
 import { findTtlMs, listDone } from "../../join/rounds";
-import { CLOCK_ERROR_MS } from "../../join/timeline";
-import { distinct, type Found, isJoined, type TraceFacts } from "../finding";
-import { eachClient, listRounds, nameOwner } from "./each-client";
+import { compareSenders, findFirst } from "../../join/senders";
+import { distinct, type Found, type TraceFacts } from "../finding";
+import { eachClient, hasFailed, listRounds, nameOwner } from "./each-client";
 
 const LONGER_TTL_RATIO = 10;
+const SATURATED_SHARE = 0.8;
+const REFUSALS_MIN = 10;
+const REFUSALS_PER_HOLD_MIN = 5;
+/** The last renewal before the end of a trace may not have been received. */
+const UNSEEN_MS = 50;
 
-export interface Overlap {
-  readonly first: JoinedHold;
-  readonly second: JoinedHold;
+/** The overlaps with one cause: the proven ones if there are any, and otherwise those that are guessed. */
+function selectOverlaps({ join }: TraceFacts, cause: Overlap["cause"]): { overlaps: Overlap[]; found: Found } {
+  const all = join.overlaps.filter((each) => each.cause === cause);
+  const isProven = all.some((each) => each.isProven);
+  const overlaps = all.filter((each) => each.isProven === isProven);
+  return { overlaps, found: isProven ? { provesOverlap: true } : { level: "guess" } };
 }
 
-/** A hold lasts until its release, or else until its TTL has passed. */
-export function findEnd({ isReleased, usedAt, validUntil }: JoinedHold): number {
-  return isReleased ? usedAt : Math.max(usedAt, validUntil);
+function nameOwners(holds: readonly JoinedHold[], { join }: TraceFacts): (string | null)[] {
+  return distinct(holds.map(({ token }) => nameOwner(token, join))).sort();
 }
 
-/** On one server, another process often releases the lock by design. So there, the first holder must have used it later. */
-export function findOverlaps(facts: TraceFacts): Overlap[] {
-  let first: JoinedHold | undefined;
-  return facts.join.holds.flatMap((second) => {
-    if (second.outcome === "unknown") return [];
-    const earlier = first;
-    if (first === undefined || first.token === second.token || findEnd(second) > findEnd(first)) first = second;
-    const from = Math.max(second.from, second.keys[0]?.from ?? 0) + CLOCK_ERROR_MS;
-    const isOverlap =
-      earlier !== undefined &&
-      earlier.token !== second.token &&
-      // The holders of a semaphore or a read lock share one key.
-      !second.keys.some((key) => earlier.keys.includes(key)) &&
-      from < findEnd(earlier) &&
-      (listNodes({ keys: [...earlier.keys, ...second.keys] }).length > 1 ||
-        findLateUse(earlier, from, facts) !== undefined);
-    return isOverlap ? { first: earlier, second } : [];
-  });
+function listMoments(rounds: readonly JudgedRound[], { node }: TraceFacts): number[] {
+  return rounds.map((round) => (round.commands.get(node) ?? findFirst(round)).nodeAt);
 }
 
-/**
- * A hold's first extension or release after a time that shows that it had lost a key. A plain DEL has no token, and may
- * be a pool's or a worker's release of another hold. So on one server it counts only if that node's totals show a mistake.
- */
-function findLateUse(hold: JoinedHold, after: number, { join, totals }: TraceFacts): JudgedRound | undefined {
-  const trustsConnections =
-    (isJoined(join) && listNodes(hold).length > 1) || totals?.mistakes.some(({ kind }) => kind === "unchecked_delete");
-  return hold.uses.find(
-    ({ at, commands }) =>
-      at > after &&
-      [...commands.values()].some(
-        ({ isDone, key, values }) =>
-          !(isDone && key?.token === hold.token) && (trustsConnections || values.includes(hold.token)),
-      ),
-  );
+export function sharesToken(facts: TraceFacts): readonly Found[] {
+  const { overlaps, found } = selectOverlaps(facts, "shared_token");
+  const holds = overlaps.flatMap(({ first, second }) => [first, second]);
+  return holds.length === 0 ? [] : [{ ...found, clients: nameOwners(holds, facts) }];
 }
 
-export interface Deletion {
-  readonly round: JudgedRound;
-  readonly hold: JoinedHold;
-  /** The holder's next use of the lock. */
-  readonly use: JudgedRound | undefined;
-}
-
-/** The rounds that deleted keys of a hold whose client still counted on them. */
-export function findDeletions(facts: TraceFacts): Deletion[] {
-  const { holds, clients } = facts.join;
-  const overlapped = new Set(findOverlaps(facts).map(({ first }) => first));
-  const byKey = new Map(holds.flatMap((hold) => hold.keys.map((key) => [key, hold] as const)));
-  return clients.flatMap(({ rounds }) =>
-    rounds.flatMap((round): Deletion | [] => {
-      const [hold] = listDone(round).flatMap(({ key, at, name }) =>
-        key?.isDeleted && key.until === at && name !== "removal" && !round.hold?.keys.includes(key)
-          ? (byKey.get(key) ?? [])
-          : [],
-      );
-      if (hold === undefined || hold.token === round.token || round.at >= findEnd(hold)) return [];
-      const use = findLateUse(hold, round.at, facts);
-      return use !== undefined || overlapped.has(hold) ? { round, hold, use } : [];
+/** Without a proven overlap, it is a risk if other clients both wrote without NX, and a guess if a pool may have. */
+export function overwrites(facts: TraceFacts): readonly Found[] {
+  const { overlaps, found } = selectOverlaps(facts, "overwritten");
+  const writes = facts.join.clients.flatMap(({ label, rounds }) =>
+    rounds.flatMap((round) => {
+      const hold = findFirst(round).isBlind && findFirst(round).replaced ? (round.victims?.[0] ?? round.hold) : undefined;
+      return hold?.sender && hold.isBlind ? { label, round, hold, senders: compareSenders(round, hold.sender) } : [];
     }),
   );
+  if (found.provesOverlap) {
+    const [holds, seconds] = [overlaps.map(({ first }) => first), overlaps.map(({ second }) => second)];
+    const rounds = overlaps.flatMap(({ first, second }) => first.lostTo ?? second.sender ?? []);
+    const [clients, others] = [nameOwners(seconds, facts), nameOwners(holds, facts)];
+    return [{ ...found, clients, others, moments: listMoments(rounds, facts) }];
+  }
+  const byOthers = writes.filter(({ round, senders }) => senders === "other" && round.victims !== undefined);
+  if (byOthers.length === 0)
+    return writes.some(({ senders }) => senders === "unnamed") ? [{ level: "guess", variant: "pool" }] : [];
+  const holds = byOthers.map(({ hold }) => hold);
+  const rounds = byOthers.map(({ round }) => round);
+  const clients = distinct(byOthers.map(({ label }) => label));
+  return [{ level: "fault", clients, others: nameOwners(holds, facts), moments: listMoments(rounds, facts) }];
 }
 
-/**
- * `count` is the number of holds that the deleting client overlapped. A pool or a worker also releases what another
- * connection has acquired, but then no command misses its key.
- */
-export function isDeletedByOther(facts: TraceFacts): readonly Found[] {
-  const deletions = new Map(findDeletions(facts).map((each) => [each.round, each]));
-  const overlaps = groupedBy(findOverlaps(facts), ({ second }) => facts.join.owners.get(second.token));
-  return eachClient((client, { join }) => {
-    const own = client.rounds.flatMap((round) => deletions.get(round) ?? []);
-    const [{ round } = {}] = own;
-    if (round === undefined) return null;
-    const used = new Set(own.flatMap(({ hold, use }) => (use ? hold : [])));
-    const isLate = round.hold !== undefined && round.at > round.hold.validUntil;
-    const variant = isLate ? "late" : round.kind === "clean_up" ? "refused" : "other";
-    const isMissed = own.some(({ use }) => use !== undefined && listDone(use).length < use.commands.size);
-    const isOtherHost = own.some(({ hold }) => join.owners.get(hold.token)?.host !== client.host);
-    const level =
-      isMissed || (isOtherHost && isLate) ? "harm" : isOtherHost && variant === "refused" ? "fault" : "guess";
+/** `count` is the number of holds that the deleting client itself then overlapped. */
+export function deletesOthers(facts: TraceFacts): readonly Found[] {
+  const { deletions, overlaps, owners } = facts.join;
+  const byRound = new Map(deletions.map((each) => [each.round, each]));
+  const proven = groupedBy(
+    overlaps.filter(({ cause, isProven }) => cause === "deleted" && isProven),
+    ({ first }) => first.lostTo,
+  );
+  return eachClient((client) => {
+    const all = client.rounds.flatMap((round) => byRound.get(round) ?? []);
+    const caused = all.flatMap(({ round }) => proven.get(round) ?? []);
+    const select = (level: Deletion["level"]): Deletion | undefined => all.find((each) => each.level === level);
+    const worst = select("harm") ?? select("fault") ?? select("guess");
+    if (worst === undefined) return null;
+    const own = all.filter(({ level }) => (level === "guess") === (worst.level === "guess"));
+    const [holds, rounds] = [own.map(({ hold }) => hold), own.map(({ round }) => round)];
+    const { name, script } = listDone(worst.round)[0] ?? findFirst(worst.round);
     return {
-      level,
-      variant,
-      others: distinct(own.map(({ hold }) => nameOwner(hold.token, join))),
-      items: [listDone(round).some(({ script }) => script) ? "a script" : (listDone(round)[0]?.name ?? "DEL")],
-      count: level === "guess" ? 0 : (overlaps.get(client) ?? []).filter(({ first }) => used.has(first)).length,
+      level: worst.level,
+      variant: worst.variant,
+      others: nameOwners(holds, facts),
+      items: [script ? "a script" : name],
+      count: caused.filter(({ second }) => owners.get(second.token) === client).length,
+      provesOverlap: caused.length > 0,
+      moments: listMoments(rounds, facts),
     };
   })(facts);
-}
-
-/** The clients whose write replaced the key of a holder that still used the lock afterward. */
-export function isOverwritten(facts: TraceFacts): readonly Found[] {
-  const { holds, owners } = facts.join;
-  const byKey = new Map(holds.flatMap((hold) => hold.keys.map((key) => [key, hold] as const)));
-  return eachClient((client) => {
-    const writes = client.rounds.flatMap((round) => (round.kind === "write" ? listDone(round) : []));
-    const others = writes.flatMap(({ key, at, name }) => {
-      const hold = key?.until === at && !key.isDeleted && name !== "removal" ? byKey.get(key) : undefined;
-      const isLost = hold && owners.get(hold.token) !== client && findLateUse(hold, at, facts) !== undefined;
-      return isLost ? [nameOwner(hold.token, facts.join)] : [];
-    });
-    return others.length === 0 ? null : { others: distinct(others) };
-  })(facts);
-}
-
-/** A hold that is handed to another host is no fault: only one of them releases it. */
-export function sharesToken({ join }: TraceFacts): readonly Found[] {
-  const grants = join.clients.flatMap((client) =>
-    client.rounds.flatMap(listDone).flatMap((command) => (command.role === "attempt" ? { client, command } : [])),
-  );
-  const releasedAt = new Map(
-    join.clients.map((client) => [client, client.rounds.findLast(({ kind }) => kind === "release")?.at ?? 0]),
-  );
-  const sharing = [...groupedBy(grants, ({ command }) => command.key).values()].flatMap((ofKey) => {
-    const [{ key, values }] = [ofKey[0].command];
-    const same = ofKey.filter(
-      ({ client, command }) => command.values[0] === values[0] && (releasedAt.get(client) ?? 0) > command.at,
-    );
-    const hosts = distinct(same.map(({ command }) => toHost(command.address)));
-    return key !== undefined && values.length > 0 && hosts.length > 1 ? same.map(({ client }) => client.label) : [];
-  });
-  return sharing.length === 0 ? [] : [{ clients: distinct(sharing).sort() }];
 }
 
 /**
@@ -153,46 +97,55 @@ export function sharesToken({ join }: TraceFacts): readonly Found[] {
  */
 export function outlastsTtl(facts: TraceFacts): readonly Found[] {
   const { join } = facts;
-  const late = join.holds.flatMap((hold) => {
-    const use = hold.outcome === "unknown" ? undefined : findLateUse(hold, hold.validUntil + CLOCK_ERROR_MS, facts);
-    const hadLost = hold.uses.some(({ at, outcome }) => outcome === "failed" && at < hold.validUntil);
-    return use === undefined || hadLost || hold.keys.every(({ isDeleted }) => isDeleted) ? [] : { hold, use };
+  const all = join.holds.flatMap((hold) => {
+    const { at, use } = hold.lapse ?? { at: hold.validUntil, use: hold.suspect };
+    const hadLost = (hold.lostTo?.at ?? at) < at || hold.uses.some((each) => hasFailed(each) && each.at < at);
+    const isProven = hold.lapse !== undefined && isProof(use);
+    return use === undefined || (hadLost && !isOverlapped(hold, facts)) ? [] : { hold, at, use, isProven };
   });
-  const [{ hold, use } = {}] = late;
-  if (hold === undefined || use === undefined) return [];
-  const last = join.owners
-    .get(hold.token)
-    ?.rounds.findLast((each) => each.hold === hold && listDone(each).length > 0 && each.at < hold.validUntil);
+  const late = all.some(({ isProven }) => isProven) ? all.filter(({ isProven }) => isProven) : all;
+  if (late[0] === undefined) return [];
+  const { hold, at, use, isProven } = late[0];
+  const last = [hold.sender, ...hold.uses].findLast((each) => each && listDone(each).length > 0 && each.at < at);
   const ttlMs = [last && findTtlMs(last)].find(Number.isFinite);
-  const clients = distinct(late.map((each) => nameOwner(each.hold.token, join)));
-  const holds = new Set(late.map((each) => each.hold));
-  const seconds = findOverlaps(facts).flatMap(({ first, second }) => (holds.has(first) ? second : []));
-  const others = distinct(seconds.map(({ token }) => nameOwner(token, join)));
+  const holds = late.map((each) => each.hold);
+  const clients = nameOwners(holds, facts);
+  const { overlaps, found } = selectOverlaps(facts, "expired");
+  const seconds = found.provesOverlap ? overlaps.map(({ second }) => second) : [];
   const [longerMs] = join.clients
     .flatMap((client) => (clients.includes(client.label) ? [] : listRounds(client, "attempt").slice(0, 1)))
     .flatMap((round) => findTtlMs(round) ?? [])
     .filter((ms) => ttlMs !== undefined && Number.isFinite(ms) && ms >= LONGER_TTL_RATIO * ttlMs);
   const items = longerMs === undefined ? [] : [formatMs(longerMs)];
-  return [{ clients, others, items, count: seconds.length, ms: use.at - hold.validUntil + (ttlMs ?? 0), ttlMs }];
+  const times = { count: seconds.length, ms: use.at - at + (ttlMs ?? 0), ttlMs };
+  const level = isProven || found.provesOverlap ? "harm" : "guess";
+  return [{ ...found, ...times, level, clients, others: nameOwners(seconds, facts), items }];
+}
+
+function isOverlapped(hold: JoinedHold, { join }: TraceFacts): boolean {
+  return join.overlaps.some(({ first, cause, isProven }) => first === hold && cause === "expired" && isProven);
 }
 
 export function losesKeys(facts: TraceFacts): readonly Found[] {
-  const overlaps = findOverlaps(facts).filter((overlap) => listLostNodes(overlap).length > 0);
-  const [overlap] = overlaps;
-  if (overlap === undefined) return [];
-  const [clients, others] = [overlap.first, overlap.second].map(({ token }) => [nameOwner(token, facts.join)]);
-  return [{ clients, others, nodes: facts.join.nodes.length > 1 ? listLostNodes(overlap) : [] }];
+  const { overlaps, found } = selectOverlaps(facts, "lost");
+  return overlaps.slice(0, 1).map((overlap) => ({
+    ...found,
+    clients: nameOwners([overlap.first], facts),
+    others: nameOwners([overlap.second], facts),
+    nodes: facts.join.nodes.length > 1 ? listLostNodes(overlap) : [],
+  }));
 }
 
 /** `items` has the nodes of each client. */
 export function usesSeparateNodes(facts: TraceFacts): readonly Found[] {
-  const holds = findOverlaps(facts)
-    .filter((overlap) => listLostNodes(overlap).length === 0 && overlap.second.from < overlap.first.validUntil)
-    .flatMap(({ first, second }) => [first, second]);
-  const places = new Map(holds.map((hold) => [`${nameOwner(hold.token, facts.join)} ${listNodes(hold)}`, hold]));
-  const shown = [...places].sort(([a], [b]) => a.localeCompare(b)).map(([, hold]) => hold);
-  const clients = shown.map(({ token }) => nameOwner(token, facts.join));
-  return shown.length === 0 ? [] : [{ clients, items: shown.map((hold) => joinWithAnd(listNodes(hold))) }];
+  const { overlaps, found } = selectOverlaps(facts, "separate");
+  const places = overlaps
+    .flatMap(({ first, second }) => [first, second])
+    .map(({ token, keys }) => ({ label: nameOwner(token, facts.join), nodes: distinct(keys.map(({ node }) => node)) }));
+  const byText = new Map(places.map((each) => [`${each.label} ${each.nodes.sort()}`, each]));
+  const shown = [...byText].sort(([a], [b]) => a.localeCompare(b)).map(([, place]) => place);
+  const items = shown.map(({ nodes }) => joinWithAnd(nodes));
+  return shown.length === 0 ? [] : [{ ...found, clients: shown.map(({ label }) => label), items }];
 }
 
 /** A standby also fails to extend, but then tries to acquire. A cache also sends EXPIRE for a key that it does not have. */
@@ -210,12 +163,44 @@ export const keepsExtending = eachClient(({ rounds }, { join }) => {
   return { count, level: isHolder && join.omittedCommands === 0 ? "harm" : "guess" };
 });
 
-/** The nodes on which the first hold's key had gone within its TTL. */
-function listLostNodes({ first, second }: Overlap): string[] {
-  if (second.from >= first.validUntil - CLOCK_ERROR_MS) return [];
-  return listNodes({ keys: first.keys.filter(({ until }) => until <= second.from + CLOCK_ERROR_MS) });
+/** The holds that ended with their TTL, although that is not how their library releases. */
+export function listExpired({ join }: TraceFacts): JoinedHold[] {
+  return join.holds.filter(
+    ({ keys, isReleased, lapse, lostTo, validUntil }) =>
+      !lostTo &&
+      (lapse ?? (!isReleased && validUntil < join.until - UNSEEN_MS)) &&
+      (lapse ?? keys.every(({ hasLastTtl, isDeleted }) => !hasLastTtl && !isDeleted)),
+  );
 }
 
-function listNodes({ keys }: Pick<Join["holds"][number], "keys">): string[] {
-  return distinct(keys.map(({ node }) => node)).sort();
+export function hasExpired(facts: TraceFacts): readonly Found[] {
+  const holds = listExpired(facts);
+  return holds.length === 0 ? [] : [{ count: holds.length }];
+}
+
+/** `count` is the most other keys that one such command deleted. */
+export function hasPlainDelete({ join }: TraceFacts): readonly Found[] {
+  const rounds = join.clients
+    .flatMap((client) => client.rounds)
+    .filter((round) => listDone(round).some((each) => each.role === "release" && !each.script && !each.isChecked))
+    .filter((round) => !listDone(round).some(({ isByWorkers }) => isByWorkers));
+  const senders = rounds.map((round) => compareSenders(round, (round.victims?.[0] ?? round.hold)?.sender ?? round));
+  const args = rounds.flatMap((round) => findFirst(round).row?.sent.args ?? []);
+  const count = args.reduce((most, each) => Math.max(most, each.kind === "other_keys" ? each.count : 0), 0);
+  const variant = (["other", "unnamed"] as const).find((each) => senders.includes(each));
+  return rounds.length === 0 ? [] : [{ variant, count }];
+}
+
+/** `count` is the percentage of the time for which the lock was held. Waiting for one holder is not saturation. */
+export function isSaturated({ join, durationMs: ms }: TraceFacts): readonly Found[] {
+  const { holds, clients, deletions, from, until } = join;
+  const refusals = clients.flatMap((client) => listRounds(client, "attempt")).filter((each) => !listDone(each)[0]);
+  const refusing = new Set(refusals.map((round) => findFirst(round).key));
+  const heldMs = holds.reduce((sum, hold) => sum + Math.min(until, findEnd(hold)) - Math.max(from, hold.from), 0);
+  const share = Math.min(1, heldMs / (until - from));
+  const isContended = refusals.length >= Math.max(REFUSALS_MIN, REFUSALS_PER_HOLD_MIN * holds.length);
+  // Nobody releases a cooldown, and a flag for pending work is cleared by a consumer that never sets it.
+  const changesHands = refusing.size > 1 && holds.some(({ isReleased, from: at }) => isReleased && at > from);
+  const isBusy = isContended && changesHands && deletions.length === 0 && share > SATURATED_SHARE;
+  return isBusy ? [{ count: Math.round(100 * share), ms }] : [];
 }

@@ -2,6 +2,7 @@
 
 import { groupedBy } from "@/lib/contract";
 import { quorumOf } from "@/lib/engine/core";
+import { toHost } from "../../effect";
 import type { Join, JoinedClient } from "../../join/join";
 import { listDifferentTtls, measureDelays, measureKeptMs } from "../../join/measures";
 import { findObstacles, isLeft, type Obstacle } from "../../join/obstacles";
@@ -10,8 +11,8 @@ import { findMedian, findTtlMs, listDone } from "../../join/rounds";
 import { distinct, type Found, type TraceFacts } from "../finding";
 import { eachClient, hasFailed, listErrorCodes, listRounds, type Test } from "./each-client";
 
-/** The errors with which a server refuses the write inside a script. */
-const WRITE_ERROR = /^(OOM|READONLY|MISCONF|NOREPLICAS|NOPERM)$/;
+/** The errors of a write that a server refuses inside a script. A denial counts as ERR, and so do the others on 6.2. */
+const WRITE_ERROR = /^(OOM|READONLY|MISCONF|NOREPLICAS|ERR)$/;
 /** These cannot explain why a node runs only some of a client's commands. */
 const LOGIN_ERROR = /WRONGPASS|NOAUTH/;
 /** A node in a distant region is less late. */
@@ -30,18 +31,17 @@ export function rejectsWrites(facts: TraceFacts): readonly Found[] {
   const rejecting = nodes.flatMap(({ node }) => {
     const ran = rounds.flatMap(({ commands }) => commands.get(node) ?? []);
     if (ran.some(({ isDone, key }) => isDone || key)) return [];
-    const asked = rounds.filter(
-      ({ kind, commands }) => commands.has(node) && kind !== "release" && kind !== "clean_up",
-    );
-    const suspect =
-      listCodes([node]).length > 0
-        ? asked
-        : asked.filter((round) => round.kind === "attempt" && listDone(round).length > 0);
-    return suspect.length > 1 ? node : [];
+    const attempts = rounds.filter(({ kind, commands }) => commands.has(node) && kind === "attempt");
+    if (attempts.filter((round) => listDone(round).length > 0).length > 1) return { node, isProven: true };
+    // A script that compares and finds no key may be a lost holder's extension, and ERR may be any client's.
+    const asked = rounds.filter(({ kind, commands }) => commands.has(node) && (kind === "attempt" || kind === "extension"));
+    const isNamed = listCodes([node]).some((code) => code !== "ERR");
+    return isNamed && asked.length > 1 ? { node, isProven: attempts.length > 1 } : [];
   });
   if (rejecting.length === 0) return [];
-  const isCause = rejecting.length > countSpare(facts.join);
-  return [{ nodes: rejecting, items: listCodes(rejecting), level: isCause ? "harm" : "fault" }];
+  const names = rejecting.map(({ node }) => node);
+  const level = rejecting.length > countSpare(facts.join) ? "harm" : "fault";
+  return [{ nodes: names, items: listCodes(names), level: rejecting.every(({ isProven }) => isProven) ? level : "guess" }];
 }
 
 /** `count` is the number of attempts, if the other nodes are too few for a quorum. */
@@ -55,8 +55,9 @@ export const missesNodes = eachClient((client, facts) => {
   if (nodes.length === 0 || client.isOneServer || attempts.every(isHopeless)) return null;
   const variant = attempts.some(({ outcome }) => outcome === "may_hold") ? "kept" : undefined;
   const count = nodes.length > spare ? attempts.length : 0;
-  // A client that keeps its keys may lock on fewer nodes by design.
-  const level = count > 0 && variant === undefined ? "harm" : "fault";
+  // A client that keeps its keys, or asks one server, may lock on fewer nodes by design.
+  const isByDesign = variant !== undefined || nodes.length === facts.join.nodes.length - 1;
+  const level = isByDesign ? "guess" : count > 0 ? "harm" : "fault";
   return { nodes, level, variant, count, items: listErrorCodes(nodes, facts) };
 });
 
@@ -101,14 +102,16 @@ export function isRefusedBy(kind: Obstacle["kind"]): Test {
   return eachClient((client, { join, totals }) => {
     const attempts = listRounds(client, "attempt");
     // Until the trace ends, it lacks the keys of nodes that ran no command, so it cannot rule out a holder.
-    if (totals === null || join.nodes.length === 1) return null;
+    if (totals === null || join.nodes.length === 1 || totals.mistakes[0]?.kind === "data_key") return null;
     if (attempts.length < 2 || !attempts.every(({ outcome }) => outcome === "failed")) return null;
     if (listRounds(client, "extension").some(({ hold }) => hold !== undefined)) return null;
     const obstacles = findObstacles(client, attempts, join);
     const nodes = obstacles.flatMap((each) => (each.kind === kind ? [...each.nodes] : [])).sort();
     if (nodes.length === 0 || obstacles.some((each) => each.kind === "holder")) return null;
     const isAcquired = join.holds.some(({ outcome, from }) => outcome === "quorum" && from >= join.from);
-    return { count: attempts.length, nodes: kind === "attempt" ? [] : nodes, level: isAcquired ? "fault" : "harm" };
+    // Healthy contenders also split the nodes a few times in a row.
+    if (kind === "attempt") return { count: attempts.length };
+    return { count: attempts.length, nodes, level: isAcquired ? "fault" : "harm" };
   });
 }
 
@@ -136,6 +139,17 @@ export const usesOtherDatabase = eachClient(({ rounds }, { join }) => {
   const databases = distinct(commands.flatMap(({ database }) => database ?? []));
   return { nodes: distinct(commands.map(({ node }) => node)).sort(), databases };
 });
+
+/** The clients that lock this name only in another database. They may belong to another application. */
+export function usesSeparateDatabase({ join }: TraceFacts): readonly Found[] {
+  const others = join.clients.map(({ label }) => label);
+  return [...join.otherDatabases].flatMap(([database, commands]) => {
+    const attempts = commands.filter(({ role, isBlind }) => role === "attempt" || (isBlind && join.isLock));
+    const clients = distinct(attempts.map(({ connectionName, address }) => connectionName ?? toHost(address)));
+    const found = { level: "guess", variant: "separate", clients, others, databases: [database] } as const;
+    return clients.length > 0 && others.length > 0 ? found : [];
+  });
+}
 
 export function countsDatabasesAsNodes({ join }: TraceFacts): readonly Found[] {
   return Array.from(groupedBy(join.copies, ({ node, databases }) => `${node} ${databases}`).values(), (alike) => ({

@@ -2,11 +2,11 @@
 // programs also send releases that do not match: after a refusal, or late, over a connection that has acquired since.
 
 import { setBounded } from "@/lib/engine/core";
-import { hasEffect, isOwnAction, mayBeToken } from "../../parse/key-uses";
-import { listValues } from "../../parse/sent-call";
-import type { InferredCommand } from "../command-effect";
-import type { ReplayedHold } from "../key-model";
-import { listRandomIds } from "../same-holder";
+import { hasEffect, isOwnAction, mayBeToken } from "../parse/key-uses";
+import { listValues } from "../parse/sent-call";
+import type { InferredCommand } from "./command-effect";
+import type { ReplayedHold } from "./key-model";
+import { listRandomIds } from "./same-holder";
 
 export interface MismatchedReleases {
   readonly kind: "mismatched_release";

@@ -1,10 +1,10 @@
-// The tests that use one node's totals. That node takes each key that it granted for a hold, so the join checks them.
+// The tests for what one node's list of commands shows, such as a rejected command. They do not decide who held the lock.
 
-import { type Mistake, SATURATED_SHARE, toHost } from "../../effect";
+import { type Mistake, toHost } from "../../effect";
 import type { Join } from "../../join/join";
-import { distinct, type Found, isJoined, type NodeTotals, type TraceFacts } from "../finding";
+import { distinct, type Found, type NodeTotals, type TraceFacts } from "../finding";
 import { listErrorCodes, type Test } from "./each-client";
-import { findOverlaps } from "./holders";
+import { listExpired } from "./holders";
 
 /** Errors count as a script's if they come at least half as often as it runs, and at most twice as often. */
 const RATE_RATIO_MAX = 2;
@@ -24,36 +24,10 @@ export function ofMistake<Kind extends Mistake["kind"]>(
   });
 }
 
-/** `count` is the percentage of the time for which the lock was held. */
-export const isSaturated = ofMistake("saturated", ({ busyShare }, { join, durationMs: ms }) => {
-  const { holds, from, until } = join;
-  const heldMs = holds.reduce(
-    (sum, hold) => sum + Math.min(until, hold.isReleased ? hold.usedAt : hold.validUntil) - Math.max(from, hold.from),
-    0,
-  );
-  const share = isJoined(join) ? Math.min(1, holds.length > 1 ? heldMs / (until - from) : 0) : busyShare;
-  return share > SATURATED_SHARE && { count: Math.round(100 * share), ms };
-});
-
-export const hasLateHolders = ofTotals((totals, facts) => {
-  const late = facts.join.holds.filter(({ usedAt, validUntil }) => usedAt > validUntil).length;
-  const count = Math.min(
-    totals.lateHolders,
-    isJoined(facts.join) ? late + findOverlaps(facts).length : Number.POSITIVE_INFINITY,
-  );
-  return count > 0 && { count, variant: countExpiries(totals, facts.join) > 0 ? "expired" : undefined };
-});
-
-export const hasExpired = ofTotals((totals, { join }) => {
-  const count = countExpiries(totals, join);
-  return count > 0 && { count };
-});
-
 /** A holder also shortens the TTL instead of a release, to keep the lock for a least time. */
-export const hasShortenedTtl = ofTotals((totals, facts) => {
-  const isShortened = !totals.hasLastTtl && totals.commands.some(({ effect }) => effect?.kind === "shortened_ttl");
-  const count = countExpiries(totals, facts.join);
-  return isShortened && count > 0 && { count, level: totals.lateHolders > 0 ? "fault" : "remark" };
+export const hasShortenedTtl = ofTotals(({ commands }, facts) => {
+  const expired = commands.some(({ effect }) => effect?.kind === "shortened_ttl") ? listExpired(facts) : [];
+  return expired.length > 0 && { count: expired.length, level: expired.some(({ lapse }) => lapse) ? "fault" : "remark" };
 });
 
 /** PERSIST is deliberate, and a client may set the TTL again with its next command. */
@@ -98,14 +72,6 @@ export const endsReentered = ofTotals(({ commands }) => {
   return isReentered && {};
 });
 
-/** `count` is the most other keys that one such command deleted. */
-export const hasPlainDelete = ofTotals(({ commands, plainDeleter }) => {
-  const otherKeys = commands
-    .filter(({ effect, sent }) => effect?.kind === "deleted" && (sent.name === "DEL" || sent.name === "UNLINK"))
-    .map(({ sent }) => sent.args.reduce((sum, each) => sum + (each.kind === "other_keys" ? each.count : 0), 0));
-  return plainDeleter !== null && { variant: plainDeleter, count: Math.max(0, ...otherKeys) };
-});
-
 /** The connections that act as the holder of a key that kept its value; null if it is no hold, or changed hands. */
 export function listHolders(totals: NodeTotals, { join, node }: TraceFacts): NodeTotals["clients"] | null {
   const isData = totals.mistakes.some(({ kind }) => kind === "data_key") || isQueue(totals);
@@ -113,9 +79,9 @@ export function listHolders(totals: NodeTotals, { join, node }: TraceFacts): Nod
   return totals.clients.filter(({ role }) => role === "holder");
 }
 
-/** What the join shows of a node's key at the end. Without a join or a key, it counts as held. */
+/** What the join shows of a node's key at the end. Without a key, it counts as held. */
 export function findLastKey(join: Join, node: string): "held" | "failed_attempt" | "leftover" {
-  if (!isJoined(join)) return "held";
+  if (join.nodes.length === 1 || join.omittedCommands > 0) return "held";
   const commands = join.clients.flatMap(({ rounds }) => rounds.flatMap((round) => round.commands.get(node) ?? []));
   const last = [...join.startKeys, ...commands.flatMap((each) => (each.database === null && each.key) || [])].findLast(
     (each) => each.node === node && each.until > join.until,
@@ -127,11 +93,6 @@ export function findLastKey(join: Join, node: string): "held" | "failed_attempt"
 /** No known library keeps a lock in a list or a stream. */
 export function isQueue({ reading }: NodeTotals): boolean {
   return reading?.type === "list" || reading?.type === "stream";
-}
-
-function countExpiries({ expiries }: NodeTotals, join: Join): number {
-  const expired = join.holds.filter(({ keys }) => keys.some((each) => !each.isDeleted && each.until <= join.until));
-  return isJoined(join) ? Math.min(expiries, expired.length) : expiries;
 }
 
 function listSenders(rows: NodeTotals["commands"]): string[] {

@@ -1,0 +1,152 @@
+// Assigns the commands that have no token of their own, such as DEL or a script with a constant, to holds. Of several
+// readings it takes the harmless one, and notes the doubt, so that an overlap that remains is proven.
+
+import { compareHolders, listRandomIds } from "../effect/same-holder";
+import type { JoinedHold, JudgedRound } from "./outcomes";
+import { listDone, measureSpreadMs } from "./rounds";
+import { compareSenders, findFirst } from "./senders";
+import { INFERRED, type TimedKey } from "./timeline";
+
+/** A clean-up follows its failed attempt within this time, plus a round trip. */
+const CLEAN_UP_MS = 100;
+/** The unreleased holds and the failed attempts that are remembered. */
+const KEPT_MAX = 32;
+
+export class OpenHolds {
+  /** The holds without a certain release, oldest first. */
+  #holds: JoinedHold[] = [];
+  /** The failed attempts that no clean-up has followed. */
+  #failures: JudgedRound[] = [];
+  readonly #errorMs: number;
+
+  constructor(errorMs: number) {
+    this.#errorMs = errorMs;
+  }
+
+  add(hold: JoinedHold): void {
+    this.#holds = [...this.#holds.filter((each) => !each.isReleased || isRevocable(each)).slice(-KEPT_MAX), hold];
+  }
+
+  noteFailure(attempt: JudgedRound): void {
+    if (this.#failures.push(attempt) > KEPT_MAX) this.#failures.shift();
+  }
+
+  listWith(key: TimedKey | undefined): JoinedHold[] {
+    return this.#holds.filter(({ keys, isReleased }) => !isReleased && key !== undefined && keys.includes(key));
+  }
+
+  /** The hold that a release, an extension or a read without a token is meant for. It may set the round's `doubt`. */
+  assign(round: JudgedRound): JoinedHold | "clean_up" | undefined {
+    const touched = [...round.commands.values()].flatMap(({ key }) => this.listWith(key));
+    const own = this.#holds.filter((hold) => !hold.isReleased && mayBeOf(round, hold));
+    const live = own.findLast((hold) => touched.includes(hold));
+    if (round.kind !== "extension") {
+      const failure = this.#findFailure(round, live, own);
+      if (failure !== undefined && round.kind === "release") this.#failures.splice(this.#failures.indexOf(failure), 1);
+      if (failure !== undefined && (live === undefined || deletesKeyOf(round, failure))) return "clean_up";
+      // If it was a clean-up after all, the release that is still to come must not count for an earlier hold.
+      if (failure !== undefined) this.#holds = this.#holds.filter((hold) => hold === live || !own.includes(hold));
+    }
+    const { isChecked, isByWorkers, followsRead } = findFirst(round);
+    const [current] = touched.slice(-1);
+    const isCompared = isChecked && current?.isUnique === true;
+    if (live !== undefined) {
+      const isSure = isCompared || isByWorkers || compareSenders(round, live.sender ?? round) === "same";
+      return isSure ? live : this.#doubt(round, "unnamed", live);
+    }
+    const earlier = own.at(-1);
+    if (isByWorkers && current !== undefined && earlier?.mayBeReleased !== false) return this.#suspect(round, current);
+    const reopened = round.kind === "release" ? this.#reopen(round, earlier) : undefined;
+    if (reopened !== undefined) return reopened;
+    if (earlier !== undefined) {
+      // A client that acquires with GET and SET may have been refused by that GET, and now clean up.
+      const mayBeCleanUp = earlier.isBlind && followsRead;
+      const mayBePool = earlier.mayBeReleased && listDone(round).length === round.commands.size;
+      if (round.kind === "read" || mayBeCleanUp || mayBePool) round.doubt = "unproven";
+      return earlier;
+    }
+    if (current !== undefined && (current.sender === undefined || isCompared)) return current;
+    round.doubt = "unproven";
+    if (current !== undefined) this.#suspect(round, current);
+    return this.#holds.find((hold) => hold.sender === undefined && !hold.isReleased && hold.validUntil < round.at);
+  }
+
+  /** The hold that a write without NX continues, as a heartbeat does; undefined if it begins another. */
+  findContinued(round: JudgedRound, replaced: JoinedHold | undefined): JoinedHold | undefined {
+    if (replaced === undefined) return undefined;
+    const { values, connectionName } = findFirst(round);
+    const senders = compareSenders(round, replaced.sender ?? round);
+    const holders = compareHolders(replaced.value, values[0]);
+    const hasRandomId = listRandomIds(values[0] ?? "").length > 0;
+    if (holders === "same" && hasRandomId) return replaced;
+    // Behind several proxies, one client has several hosts.
+    const mayBeProxied = connectionName === null && !replaced.isBlind && holders !== "different";
+    const isOwn = senders !== "other" && (holders === "same" || replaced.value === values[0]);
+    if (!isOwn && !mayBeProxied) return undefined;
+    round.doubt = "unproven";
+    return replaced;
+  }
+
+  /** The failed attempt after which this release comes as promptly as a clean-up would. */
+  #findFailure(round: JudgedRound, live: JoinedHold | undefined, own: readonly JoinedHold[]): JudgedRound | undefined {
+    const failures = this.#failures.filter((each) => compareSenders(round, each) !== "other");
+    const prompt = failures.filter((each) => round.at - each.at <= measureSpreadMs(each) + CLEAN_UP_MS + this.#errorMs);
+    const withKeys = prompt.filter((each) => listDone(each).length > 0);
+    // A client that has not cleaned up after its earlier refusals does not do so now.
+    const skipsCleanUps = prompt.length < failures.length && live === undefined && own.length > 0;
+    return withKeys.find((each) => deletesKeyOf(round, each)) ?? withKeys[0] ?? (skipsCleanUps ? undefined : prompt[0]);
+  }
+
+  /**
+   * A release that finds no hold of its sender shows that an earlier, doubtful one was another process's. That one
+   * then belongs to the expired hold that it was suspected of, or to none.
+   */
+  #reopen(round: JudgedRound, earlier: JoinedHold | undefined): JoinedHold | undefined {
+    const hold = this.#holds.findLast((each) => {
+      const release = each.uses.at(-1);
+      if (!isRevocable(each) || each.sender === undefined) return false;
+      return earlier === undefined ? compareSenders(round, each.sender) === "same" : earlier.suspect === release;
+    });
+    if (hold !== undefined) revokeRelease(hold, earlier);
+    return hold;
+  }
+
+  #doubt(round: JudgedRound, doubt: JudgedRound["doubt"], hold: JoinedHold): JoinedHold {
+    round.doubt = doubt;
+    return this.#suspect(round, hold);
+  }
+
+  /** If the hold before this one has expired, the round may be its late release. */
+  #suspect(round: JudgedRound, hold: JoinedHold): JoinedHold {
+    const before = this.#holds[this.#holds.indexOf(hold) - 1];
+    const hasExpired = before !== undefined && !before.isReleased && before.validUntil < round.at && !before.lostTo;
+    if (hasExpired && round.kind === "release") before.suspect ??= round;
+    return hold;
+  }
+}
+
+/** Whether a hold's release may turn out to be another process's. */
+export function isRevocable({ isReleased, uses }: JoinedHold): boolean {
+  return isReleased && uses.at(-1)?.doubt === "unnamed";
+}
+
+/** Turns a hold's release into a deletion by another process. @param owner the hold that it was meant for */
+export function revokeRelease(hold: JoinedHold, owner: JoinedHold | undefined): void {
+  const release = hold.uses.pop() as JudgedRound;
+  Object.assign(hold, { isReleased: false, lostTo: hold.lostTo ?? release });
+  Object.assign(release, { hold: owner, victims: [hold] });
+  if (owner === undefined) return;
+  owner.uses.push(release);
+  owner.lapse ??= { at: owner.validUntil, use: release };
+  Object.assign(owner, { isReleased: true, usedAt: release.at, suspect: undefined });
+}
+
+function mayBeOf(round: JudgedRound, { sender, value, token }: JoinedHold): boolean {
+  const [sent] = findFirst(round).values;
+  const fits = sent === undefined || findFirst(round).script === null || !token.startsWith(INFERRED) || sent === value;
+  return sender !== undefined && fits && compareSenders(round, sender) !== "other";
+}
+
+function deletesKeyOf(round: JudgedRound, attempt: JudgedRound): boolean {
+  return listDone(attempt).some(({ node, key }) => round.commands.get(node)?.key === key);
+}

@@ -1,0 +1,105 @@
+// Finds the holds that overlapped, and the deletions of other holders' keys. Findings, timeline and table all use these.
+
+import type { LockFinding } from "@/lib/contract";
+import type { JoinedHold, JudgedRound } from "./outcomes";
+import { listDone } from "./rounds";
+import { compareSenders, findFirst } from "./senders";
+import { CLOCK_ERROR_MS } from "./timeline";
+
+/** A hold is compared with this many earlier ones that may still last. */
+const LASTING_MAX = 20;
+
+export interface Overlap {
+  readonly first: JoinedHold;
+  readonly second: JoinedHold;
+  /** What let the second in. With `separate`, the first still had its keys, on other nodes. */
+  readonly cause: "shared_token" | "overwritten" | "deleted" | "expired" | "lost" | "separate";
+  /** Otherwise a healthy program can send the same commands. */
+  readonly isProven: boolean;
+}
+
+export interface Deletion {
+  readonly round: JudgedRound;
+  readonly hold: JoinedHold;
+  readonly level: LockFinding["level"];
+  /** `late`: the deleter's own TTL had run out. `refused`: it had just been refused. */
+  readonly variant: "late" | "refused" | "other";
+}
+
+/** A hold lasts until its release, or else until its TTL has passed. */
+export function findEnd({ isReleased, usedAt, validUntil }: JoinedHold): number {
+  return isReleased ? usedAt : Math.max(usedAt, validUntil);
+}
+
+/** Whether a command shows that its client still counted on its hold. */
+export function isProof(use: JudgedRound | undefined): boolean {
+  return use !== undefined && use.doubt !== "unproven";
+}
+
+export function findUseAfter({ uses }: JoinedHold, time: number): JudgedRound | undefined {
+  return uses.find(({ at }) => at > time);
+}
+
+/** @param holds oldest first */
+export function findOverlaps(holds: readonly JoinedHold[], errorMs: number): Overlap[] {
+  let lasting: JoinedHold[] = [];
+  return holds.flatMap((second) => {
+    if (second.outcome === "unknown") return [];
+    const from = Math.max(second.from, second.keys[0]?.from ?? 0) + Math.min(errorMs, CLOCK_ERROR_MS);
+    const earlier = lasting.filter((first) => from < findEnd(first)).slice(-LASTING_MAX);
+    lasting = [...earlier, second];
+    return earlier.flatMap((first) => judgeOverlap(first, second, from) ?? []);
+  });
+}
+
+function judgeOverlap(first: JoinedHold, second: JoinedHold, from: number): Overlap | null {
+  const use = findUseAfter(first, from);
+  const isUsed = isProof(use);
+  const ifUsed = (cause: Overlap["cause"], isProven = isUsed): Overlap | null =>
+    use === undefined ? null : { first, second, cause, isProven };
+  const expiredAt = first.lapse?.at ?? first.validUntil;
+  const sharesKey = second.keys.some((key) => first.keys.includes(key));
+  if (sharesKey && second.isBlind) return ifUsed("overwritten");
+  // The holders of a semaphore or a read lock share one key too, but not its value. A random token may have been passed
+  // on, but then only one of them releases it.
+  if (sharesKey && (first.value === undefined || first.value !== second.value)) return null;
+  if (sharesKey) return ifUsed("shared_token", isUsed && (!first.isUnique || (first.isReleased && second.isReleased)));
+  const { lostTo } = first;
+  if (lostTo !== undefined && lostTo.at <= Math.min(from, expiredAt) && findFirst(lostTo).name !== "removal") {
+    const isByCoHolder = lostTo.kind === "release" && lostTo.victims?.includes(first) !== true;
+    return isByCoHolder ? null : ifUsed(findFirst(lostTo).isBlind ? "overwritten" : "deleted");
+  }
+  if (expiredAt <= from) return ifUsed("expired");
+  const nodes = new Set([...first.keys, ...second.keys].map(({ node }) => node));
+  if (first.token === second.token && use === undefined) return null;
+  if (listLostNodes({ first, second }).length > 0)
+    return nodes.size > 1 ? { first, second, cause: "lost", isProven: isUsed || use === undefined } : ifUsed("lost");
+  // Two applications may use one name, each on its own servers.
+  const hasCommonNode = [...(first.sender?.commands.keys() ?? [])].some((node) => second.sender?.commands.has(node));
+  return { first, second, cause: "separate", isProven: isUsed && hasCommonNode };
+}
+
+/** The nodes on which the first hold's key had gone when the second began. */
+export function listLostNodes({ first, second }: Pick<Overlap, "first" | "second">): string[] {
+  const lost = first.keys.filter(({ until }) => until <= second.from + CLOCK_ERROR_MS);
+  return [...new Set(lost.map(({ node }) => node))].sort();
+}
+
+/** A pool or a worker also releases what another connection has acquired, but then the holder sends nothing more. */
+export function findDeletions(rounds: readonly JudgedRound[], holds: readonly JoinedHold[]): Deletion[] {
+  const suspects = new Set(holds.map(({ suspect }) => suspect));
+  return rounds.flatMap((round): Deletion | [] => {
+    const isSuspect = suspects.has(round) && listDone(round).length > 0;
+    const hold = round.victims?.[0] ?? (isSuspect ? round.hold : undefined);
+    if (hold === undefined || findFirst(round).isBlind) return [];
+    if (round.victims?.[0] === undefined) return { round, hold, level: "guess", variant: "late" };
+    const use = findUseAfter(hold, round.at);
+    const isLate = round.hold?.lapse !== undefined && isProof(round);
+    const variant = isLate || isSuspect ? "late" : round.kind === "clean_up" ? "refused" : "other";
+    const isOther = hold.sender === undefined || compareSenders(round, hold.sender) === "other";
+    if (isProof(use) || (isLate && isOther))
+      return { round, hold, level: hold.outcome === "unknown" ? "fault" : "harm", variant };
+    if (variant === "refused" && isOther && hold.sender !== undefined) return { round, hold, level: "fault", variant };
+    return use !== undefined || variant !== "other" ? { round, hold, level: "guess", variant } : [];
+  });
+}
