@@ -17,10 +17,11 @@ import { CommandRows } from "./command-table";
 const CELL = "px-2.5 py-1 align-baseline";
 const STATE_NAMES = { done: "took effect", no_effect: "had no effect" } as const;
 
-type Props = { readonly trace: JoinedTrace; readonly startedAt: number };
+type Props = { readonly trace: JoinedTrace; readonly startedAt: number; readonly hasFinding: boolean };
 
 /** A trace's table of clients by node. */
-export function JoinedTable({ trace, startedAt }: Props): ReactNode {
+export function JoinedTable(props: Props): ReactNode {
+  const { trace } = props;
   const { nodes, clients } = trace;
   const hasWords = clients.some(({ rows }) => rows.some((row) => row.nodes.some((cell) => !cell?.ran)));
   return (
@@ -40,7 +41,7 @@ export function JoinedTable({ trace, startedAt }: Props): ReactNode {
           {clients.map(({ label, host, rows }) => (
             <tbody key={label} className="border-line border-b last:border-b-0">
               {rows.map((row, index) => (
-                <Row key={row.label.replace(/^[\d,]+ |s$/g, "")} row={row} trace={trace} startedAt={startedAt}>
+                <Row key={row.label.replace(/^[\d,]+ |s$/g, "")} row={row} {...props}>
                   {index === 0 && (
                     <>
                       <b className="sm:wrap-anywhere font-semibold">{label}</b>{" "}
@@ -75,11 +76,7 @@ function Row({
         {row.nodes.map((cell, index) => (
           <td
             key={nodes[index]?.node}
-            className={clsx(
-              CELL,
-              "tabular-nums",
-              cell?.ran === 0 && props.trace.findings.length > 0 && "font-semibold text-bad",
-            )}
+            className={clsx(CELL, "tabular-nums", cell?.ran === 0 && props.hasFinding && "font-semibold text-bad")}
           >
             {describeJoinedCell(cell)}
           </td>

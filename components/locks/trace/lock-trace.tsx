@@ -135,7 +135,9 @@ function TracedCommands({ trace, startedAt, children }: CommandsProps): ReactNod
       {hasTable && joined.timeline !== undefined && joined.timeline.lanes.length > 0 && (
         <TraceLanes timeline={joined.timeline} startedAt={startedAt} isOneServer={nodeCount === 1} />
       )}
-      {hasTable && <JoinedTable trace={joined} startedAt={startedAt} />}
+      {hasTable && (
+        <JoinedTable trace={joined} startedAt={startedAt} hasFinding={readTraceAnswer(trace).summary === null} />
+      )}
       {!isFolded && ofNode}
       {isFolded && commands.length > 0 && (
         <Folded label={describeNodeCommands(trace.server ?? trace.node)} startsOpen={hasInvalidCommands(trace)}>

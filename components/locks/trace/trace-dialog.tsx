@@ -49,7 +49,9 @@ type Props<Result> = {
 
 /** States the cost of a trace, runs it and shows its result. */
 export function TraceDialog<
-  Result extends Pick<Trace, "node" | "server" | "durationMs" | "notes" | "rising" | "joined">,
+  Result extends Pick<Trace, "node" | "server" | "durationMs" | "rising" | "joined"> & {
+    readonly notes?: readonly string[];
+  },
 >(props: Props<Result>): ReactNode {
   const { title, description, hint, resource, suggestedMs = TRACE_MS_DEFAULT, options, run, children } = props;
   const blocked = useBlockedReason(resource, "admin");
@@ -146,7 +148,7 @@ export function TraceDialog<
         {isBusy && props.progress}
         <RisingCounters rising={trace?.rising} />
         {trace !== null && children?.(trace)}
-        {trace?.notes.map((note) => (
+        {trace?.notes?.map((note) => (
           <IdentityNote key={note} text={note} />
         ))}
         <Problem text={isBusy ? stopProblem : problem} />

@@ -131,7 +131,8 @@ export const trace: Command = {
     // The trace has ended at once, so it says nothing about the key's use.
     const wasHolderKnown = isEmpty && Boolean(connection);
     const isVerbose = values.verbose === true;
-    const { warnings: limits, details } = readTraceAnswer(answer);
+    const { warnings: limits, details } =
+      "refused" in answer ? { warnings: answer.notes, details: [] } : readTraceAnswer(answer);
     output.answer({ ...answer, connection }, () => {
       if ("refused" in answer) for (const line of formatRefused(answer)) output.print(line);
       else if (joined !== null) printJoined(answer, joined, printer, isVerbose, output);

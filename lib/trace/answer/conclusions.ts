@@ -13,9 +13,14 @@ export interface TracedConclusion extends Pick<Conclusion, "kind" | "text"> {
 /** One for each kind. Viewers read conclusions, so they name no client. A guess needs an expiry that was seen. */
 export function listConclusions(found: readonly Finding[]): TracedConclusion[] {
   const kinds = Object.keys(CONCLUSION_LABELS) as Conclusion["kind"][];
-  const stated = found.filter(({ kind, level, variant }) => level !== "guess" || kind === "data_key" || variant === "late");
+  const stated = found.filter(
+    ({ kind, level, variant }) => level !== "guess" || kind === "data_key" || variant === "late",
+  );
   return [...new Set(stated.map(toConclusionKind))].flatMap((name) => {
-    const [kind, alike] = [kinds.find((each) => each === name), stated.filter((each) => toConclusionKind(each) === name)];
+    const [kind, alike] = [
+      kinds.find((each) => each === name),
+      stated.filter((each) => toConclusionKind(each) === name),
+    ];
     const worded = alike[0] && wordFinding(concealFinding(alike[0]));
     const moments = alike.flatMap((each) => each.moments ?? []).sort((a, b) => a - b);
     return kind && worded ? { kind, text: `${worded.text} ${worded.fix}`, moments } : [];
@@ -33,7 +38,8 @@ function toConclusionKind({ kind }: Finding): string {
  */
 export function disproves(facts: TraceFacts, found: readonly Finding[], conclusion?: Conclusion["kind"]): boolean {
   const { clients, holds } = facts.join;
-  if (!isComplete(facts, found) || findDoubt(facts) !== null || found.some(({ level }) => level === "harm")) return false;
+  if (!isComplete(facts, found) || findDoubt(facts) !== null || found.some(({ level }) => level === "harm"))
+    return false;
   if (conclusion === undefined) return clients.some(({ rounds }) => rounds.some(({ outcome }) => outcome === "quorum"));
   const kinds = found.map((each) => (each.kind === "plain_delete" ? "unchecked_delete" : toConclusionKind(each)));
   return !kinds.includes(conclusion) && holds.some(({ from, isReleased }) => isReleased && Number.isFinite(from));

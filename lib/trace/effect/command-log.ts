@@ -30,7 +30,8 @@ export class CommandLog {
   /** @param change undefined for a script that did not run */
   add(use: KeyUse, sent: SentCall, change: Change | undefined): void {
     if (change === undefined || isInvalid(use)) {
-      if (this.#hasRows) this.rows.add({ use, sent, effect: isInvalid(use) ? { kind: "invalid" } : null, value: undefined });
+      if (this.#hasRows)
+        this.rows.add({ use, sent, effect: isInvalid(use) ? { kind: "invalid" } : null, value: undefined });
       return;
     }
     const isRelease =

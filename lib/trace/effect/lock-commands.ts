@@ -2,7 +2,7 @@
 // model has inferred. Times are milliseconds since the start of this node's trace.
 
 import { setBounded } from "@/lib/engine/core";
-import { hasEffect, isOwnAction, isWrite } from "../parse/key-uses";
+import { hasEffect, isOwnAction, isWrite, mayBeToken } from "../parse/key-uses";
 import type { InferredCommand } from "./command-effect";
 import type { CommandRow } from "./command-rows";
 import type { ReplayedHold } from "./key-model";
@@ -73,6 +73,7 @@ export class LockCommands {
     const isWatched = use.effects.some(isWrite) && this.#watchers.delete(address);
     const isBlind = write !== undefined && !isWatched;
     const role = isBlind ? "write" : findRole(command);
+    if (isBlind) this.#readAt.delete(toHost(address));
     if (role === "read") setBounded(this.#readAt, toHost(address), at, SENDERS_MAX);
     if (role === null || (role === "read" && (!this.#hasExpired || this.#readKeys.get(address) === after))) return;
     if (role === "read") setBounded(this.#readKeys, address, after, SENDERS_MAX);
@@ -81,7 +82,9 @@ export class LockCommands {
       return;
     }
     const isDone = DONE.includes(effect?.kind) || (effect === null && role === "write");
-    const written = use.effects.find((each) => ["create", "join", "write"].includes(each.kind) && each.value);
+    // A read/write lock stores its mode before its holder.
+    const stored = use.effects.filter((each) => ["create", "join", "write"].includes(each.kind) && each.value);
+    const written = stored.find((each) => mayBeToken(each.value ?? "")) ?? stored[0];
     const compared = use.effects.flatMap(({ only }) => (typeof only === "string" ? only : []));
     const isChecked = steps.some((step) => step.isChecked);
     // The value that a plain DEL found need not be its client's.
@@ -96,7 +99,11 @@ export class LockCommands {
       isDone,
       values: own === undefined ? [...compared, ...(use.script?.tokens ?? [])] : [own],
       ttlMs: use.effects.findLast(({ ttlMs }) => ttlMs !== undefined)?.ttlMs,
-      script: use.script && { id: `${use.script.id} ${sent.inner[0]?.name}`, hasTtl: use.script.hasTtl, stores: written !== undefined },
+      script: use.script && {
+        id: `${use.script.id} ${sent.inner[0]?.name}`,
+        hasTtl: use.script.hasTtl,
+        stores: written !== undefined,
+      },
       key: isBlind ? after : (steps.findLast(({ kind }) => kind === "acquired" || kind === "refused")?.hold ?? held),
       isBlind,
       replaced: isBlind ? held : undefined,

@@ -61,6 +61,8 @@ export interface Phrases extends Omit<Finding, "count" | "items"> {
   readonly who: string;
   readonly Who: string;
   readonly whom: string;
+  /** Such as "the keys of B". */
+  readonly keys: string;
   readonly where: string;
   readonly Where: string;
   /** The first word for one client, and the second for several. */
@@ -71,6 +73,8 @@ export function toPhrases(finding: Finding): Phrases {
   const { clients = [], others = [], nodes = [], count = 0, items = [] } = finding;
   const who = listNames(clients, "a client");
   const isOwn = others.length === 1 && others[0] !== null && clients.includes(others[0] ?? "");
+  const whom = isOwn ? `another token of ${others[0]}` : listNames(others, "another client");
+  const isMutual = clients.length > 1 && others.some((each) => each !== null && clients.includes(each));
   const where = nameNodes(nodes);
   return {
     ...finding,
@@ -78,7 +82,8 @@ export function toPhrases(finding: Finding): Phrases {
     items,
     who,
     Who: who === "a client" ? capitalize(who) : who,
-    whom: isOwn ? `another token of ${others[0]}` : listNames(others, "another client"),
+    whom,
+    keys: isMutual ? "each other's keys" : `the keys of ${whom}`,
     where,
     Where: capitalize(where),
     pick: (one, several) => (clients.length > 1 ? several : one),

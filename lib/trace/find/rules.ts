@@ -67,12 +67,14 @@ export const RULES: readonly Rule[] = [
     level: "harm",
     supersedes: [...LOSS, "deleted_by_other", "shortened_ttl", "reentered", "uncertain", "plain_delete"],
     test: holders.overwrites,
-    sentence: ({ Who, whom, level }) =>
+    sentence: ({ Who, keys, level }) =>
       level === "guess"
         ? "Several connections wrote the key without NX, one over the other's value, so they may be two holders."
-        : `${Who} wrote over the key of ${whom} without NX, so ${level === "harm" ? "they held the lock" : "both could work"} at once.`,
+        : `${Who} wrote over ${keys} without NX, so ${level === "harm" ? "they held the lock" : "both could work"} at once.`,
     fix: ({ level }) =>
-      level === "guess" ? LIKE_A_POOL : "Acquire with SET key token NX PX milliseconds, and do not work if that is refused.",
+      level === "guess"
+        ? LIKE_A_POOL
+        : "Acquire with SET key token NX PX milliseconds, and do not work if that is refused.",
   },
   {
     kind: "outlasts_ttl",
@@ -101,18 +103,20 @@ export const RULES: readonly Rule[] = [
     level: "harm",
     supersedes: ["expired", "lost_keys", "lost_lock"],
     test: holders.deletesOthers,
-    sentence({ Who, whom, count, level, provesOverlap, clients = [], others = [] }) {
-      const isMutual = clients.length > 1 && others.some((each) => each !== null && clients.includes(each));
-      const deleted = `${level === "guess" ? "may have " : ""}deleted ${isMutual ? "each other's keys" : `the keys of ${whom}`}`;
-      const overlap = count > 0 ? ", and then held the lock at the same time" : ", so two clients held the lock at once";
+    sentence({ Who, keys, count, level, provesOverlap }) {
+      const deleted = `${level === "guess" ? "may have " : ""}deleted ${keys}`;
+      const overlap =
+        count > 0 ? ", and then held the lock at the same time" : ", so two clients held the lock at once";
       return `${Who} ${deleted}${count > 0 || provesOverlap ? overlap : ""}.`;
     },
     fix({ level, variant, items: [command], pick }) {
       const sends = `${pick("it sends", "each sends")} ${command} without ${command === "a script" ? "a token of its own" : "comparing the token"}`;
-      if (level === "guess" && variant === "late") return `An earlier holder's TTL had run out. ${LONGER_TTL}, and ${COMPARE}.`;
+      if (level === "guess" && variant === "late")
+        return `An earlier holder's TTL had run out. ${LONGER_TTL}, and ${COMPARE}.`;
       if (level === "guess")
         return `That may be the holder's own release, through a pool or a worker. Otherwise two clients could work at once: ${COMPARE}.`;
-      if (variant === "late") return `After its own TTL had run out, ${sends.replace("sends", "sent")}. ${LONGER_TTL}, and ${COMPARE}.`;
+      if (variant === "late")
+        return `After its own TTL had run out, ${sends.replace("sends", "sent")}. ${LONGER_TTL}, and ${COMPARE}.`;
       return variant === "refused"
         ? `After a refused attempt, ${sends}. Make it ${COMPARE}.`
         : `Without holding that key, ${sends}. If that is a clean-up job or a cache flush, exclude this name. Otherwise ${COMPARE}.`;
@@ -244,7 +248,9 @@ export const RULES: readonly Rule[] = [
     level: "fault",
     test: (facts) => [...nodes.usesOtherDatabase(facts), ...nodes.usesSeparateDatabase(facts)],
     sentence: ({ Who, whom, where, variant, databases = [], pick }) =>
-      variant === "separate" ? `${Who} ${pick("locks", "lock")} this name in database ${databases[0]}, and so ${pick("does", "do")} not exclude ${whom}. They may be meant to, unless they are separate applications.` : `${Who} ${pick("uses", "use")} database ${joinWithAnd(databases.map(String))} on ${where}, where ${pick("its", "their")} keys do not exclude the clients of the configured database.`,
+      variant === "separate"
+        ? `${Who} ${pick("locks", "lock")} this name in database ${databases[0]}, and so ${pick("does", "do")} not exclude ${whom}. They may be meant to, unless they are separate applications.`
+        : `${Who} ${pick("uses", "use")} database ${joinWithAnd(databases.map(String))} on ${where}, where ${pick("its", "their")} keys do not exclude the clients of the configured database.`,
     fix: "Give every client the same database on each master.",
   },
   {

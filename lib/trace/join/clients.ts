@@ -47,7 +47,8 @@ export function groupByClient(
     if (engineId !== undefined) unite(`engine ${engineId}`, `token ${token}`);
     const name = own.find(({ connectionName }) => connectionName !== null)?.connectionName ?? null;
     // A plain DEL does not make one client of all unnamed processes on its host.
-    const isLinking = name !== null || own.some(({ isTokenless, role, isBlind }) => !isTokenless || role === "attempt" || isBlind);
+    const isLinking =
+      name !== null || own.some(({ isTokenless, role, isBlind }) => !isTokenless || role === "attempt" || isBlind);
     for (const command of isLinking ? own : []) {
       linked.add(toSender(command));
       if ((command.connectionName ?? name) === name) unite(toSender(command), `token ${token}`);
@@ -64,7 +65,9 @@ export function findClients(
 ): TracedClient[] {
   const findGroup = (round: JudgedRound): string => {
     const sender = round.hold?.sender ?? round;
-    return findId(findFirst(findFirst(round).isTokenless && compareSenders(round, sender) !== "other" ? sender : round));
+    return findId(
+      findFirst(findFirst(round).isTokenless && compareSenders(round, sender) !== "other" ? sender : round),
+    );
   };
   const groups = Array.from(groupedBy(rounds, findGroup).values(), (own) => {
     const first = findFirst(own[0]);

@@ -101,7 +101,7 @@ export function joinAttempts(input: JoinInput): Join {
   );
   const askedCounts = new Map(traced.toReversed().map((command) => [command.token, asked.get(findId(command))]));
   const countAsked = (token: string): number => askedCounts.get(token) ?? nodes.length;
-  const all: JudgedRound[] = joinRounds(traced, startTimes);
+  const all: JudgedRound[] = joinRounds(traced, startTimes, errorMs);
   const setup = { nodeCount: nodes.length, errorMs, isLock, startKeys, countAsked, isOneServer, listUntraced };
   const holds = judgeRounds(all, setup).sort((a, b) => a.from - b.from || 0);
   const rounds = all.filter(({ kind }) => kind !== "read");
@@ -118,7 +118,9 @@ export function joinAttempts(input: JoinInput): Join {
       host,
       isInferred: nodes.length > 1 && own.some(({ token, kind }) => kind === "attempt" && token.startsWith(INFERRED)),
       isOneServer: [...new Set(own.map(({ token }) => token))].some(isOneServer),
-      rounds: own.filter((round) => round.kind !== "unclear" && round.at >= from && round.at <= until && isWhole(round)),
+      rounds: own.filter(
+        (round) => round.kind !== "unclear" && round.at >= from && round.at <= until && isWhole(round),
+      ),
     };
     for (const round of own) senders.set(round, client);
     return client;

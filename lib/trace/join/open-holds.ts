@@ -40,29 +40,37 @@ export class OpenHolds {
     const touched = [...round.commands.values()].flatMap(({ key }) => this.listWith(key));
     const own = this.#holds.filter((hold) => !hold.isReleased && mayBeOf(round, hold));
     const live = own.findLast((hold) => touched.includes(hold));
-    if (round.kind !== "extension") {
-      const failure = this.#findFailure(round, live, own);
-      if (failure !== undefined && round.kind === "release") this.#failures.splice(this.#failures.indexOf(failure), 1);
-      if (failure !== undefined && (live === undefined || deletesKeyOf(round, failure))) return "clean_up";
-      // If it was a clean-up after all, the release that is still to come must not count for an earlier hold.
-      if (failure !== undefined) this.#holds = this.#holds.filter((hold) => hold === live || !own.includes(hold));
-    }
-    const { isChecked, isByWorkers, followsRead } = findFirst(round);
+    const { isChecked, isByWorkers, followsRead, values } = findFirst(round);
     const [current] = touched.slice(-1);
-    const isCompared = isChecked && current?.isUnique === true;
-    if (live !== undefined) {
-      const isSure = isCompared || isByWorkers || compareSenders(round, live.sender ?? round) === "same";
-      return isSure ? live : this.#doubt(round, "unnamed", live);
+    if (isByWorkers && current !== undefined) return live ?? this.#suspect(round, current);
+    const failure = round.kind === "extension" ? undefined : this.#findFailure(round);
+    if (failure !== undefined) {
+      if (round.kind === "release") this.#failures.splice(this.#failures.indexOf(failure), 1);
+      if (live === undefined || live.validUntil < round.at || deletesKeyOf(round, failure)) return "clean_up";
+      // If it was a clean-up after all, the release that is still to come must not count for an earlier hold.
+      this.#holds = this.#holds.filter((hold) => hold === live || !own.includes(hold));
+      if (compareSenders(round, live.sender ?? round) === "same") round.doubt = "unproven";
     }
+    const isCompared = isChecked && current?.isUnique === true && (!current.isBlind || values.length > 0);
+    if (live !== undefined) {
+      const isSure = isCompared || compareSenders(round, live.sender ?? round) === "same";
+      if (!isSure) round.doubt = "unnamed";
+      return isSure ? live : this.#suspect(round, live, own);
+    }
+    if (isCompared && values[0] === current?.value) return current;
     const earlier = own.at(-1);
-    if (isByWorkers && current !== undefined && earlier?.mayBeReleased !== false) return this.#suspect(round, current);
     const reopened = round.kind === "release" ? this.#reopen(round, earlier) : undefined;
     if (reopened !== undefined) return reopened;
     if (earlier !== undefined) {
       // A client that acquires with GET and SET may have been refused by that GET, and now clean up.
       const mayBeCleanUp = earlier.isBlind && followsRead;
+      // An attempt that seemed to fail may have counted as a hold for its client.
+      const hasLaterKeys = this.#failures.some(
+        (each) => each.at > earlier.from && listDone(each).length > 0 && compareSenders(round, each) !== "other",
+      );
       const mayBePool = earlier.mayBeReleased && listDone(round).length === round.commands.size;
-      if (round.kind === "read" || mayBeCleanUp || mayBePool) round.doubt = "unproven";
+      if (round.kind === "read" || (round.kind === "release" && (mayBeCleanUp || hasLaterKeys || mayBePool)))
+        round.doubt = "unproven";
       return earlier;
     }
     if (current !== undefined && (current.sender === undefined || isCompared)) return current;
@@ -88,13 +96,13 @@ export class OpenHolds {
   }
 
   /** The failed attempt after which this release comes as promptly as a clean-up would. */
-  #findFailure(round: JudgedRound, live: JoinedHold | undefined, own: readonly JoinedHold[]): JudgedRound | undefined {
-    const failures = this.#failures.filter((each) => compareSenders(round, each) !== "other");
-    const prompt = failures.filter((each) => round.at - each.at <= measureSpreadMs(each) + CLEAN_UP_MS + this.#errorMs);
-    const withKeys = prompt.filter((each) => listDone(each).length > 0);
-    // A client that has not cleaned up after its earlier refusals does not do so now.
-    const skipsCleanUps = prompt.length < failures.length && live === undefined && own.length > 0;
-    return withKeys.find((each) => deletesKeyOf(round, each)) ?? withKeys[0] ?? (skipsCleanUps ? undefined : prompt[0]);
+  #findFailure(round: JudgedRound): JudgedRound | undefined {
+    const prompt = this.#failures.filter(
+      (each) =>
+        round.at - each.at <= measureSpreadMs(each) + CLEAN_UP_MS + this.#errorMs &&
+        compareSenders(round, each) !== "other",
+    );
+    return prompt.find((each) => deletesKeyOf(round, each)) ?? prompt[0];
   }
 
   /**
@@ -104,36 +112,36 @@ export class OpenHolds {
   #reopen(round: JudgedRound, earlier: JoinedHold | undefined): JoinedHold | undefined {
     const hold = this.#holds.findLast((each) => {
       const release = each.uses.at(-1);
-      if (!isRevocable(each) || each.sender === undefined) return false;
+      if (release?.doubt !== "unnamed" || !each.isReleased || each.sender === undefined) return false;
       return earlier === undefined ? compareSenders(round, each.sender) === "same" : earlier.suspect === release;
     });
     if (hold !== undefined) revokeRelease(hold, earlier);
     return hold;
   }
 
-  #doubt(round: JudgedRound, doubt: JudgedRound["doubt"], hold: JoinedHold): JoinedHold {
-    round.doubt = doubt;
-    return this.#suspect(round, hold);
-  }
-
   /** If the hold before this one has expired, the round may be its late release. */
-  #suspect(round: JudgedRound, hold: JoinedHold): JoinedHold {
+  #suspect(round: JudgedRound, hold: JoinedHold, candidates = this.#holds): JoinedHold {
     const before = this.#holds[this.#holds.indexOf(hold) - 1];
     const hasExpired = before !== undefined && !before.isReleased && before.validUntil < round.at && !before.lostTo;
-    if (hasExpired && round.kind === "release") before.suspect ??= round;
+    if (hasExpired && round.kind === "release" && candidates.includes(before)) before.suspect ??= round;
     return hold;
   }
 }
 
-/** Whether a hold's release may turn out to be another process's. */
-export function isRevocable({ isReleased, uses }: JoinedHold): boolean {
-  return isReleased && uses.at(-1)?.doubt === "unnamed";
+/** Whether a hold's release may turn out to be another process's. Anyone may have deleted a key from before the trace. */
+export function isRevocable({ isReleased, uses, sender }: JoinedHold): boolean {
+  const release = isReleased ? uses.at(-1) : undefined;
+  return (
+    release !== undefined &&
+    (release.doubt === "unnamed" || (release === sender && findFirst(release).isTokenless === true))
+  );
 }
 
 /** Turns a hold's release into a deletion by another process. @param owner the hold that it was meant for */
 export function revokeRelease(hold: JoinedHold, owner: JoinedHold | undefined): void {
   const release = hold.uses.pop() as JudgedRound;
   Object.assign(hold, { isReleased: false, lostTo: hold.lostTo ?? release });
+  if (hold.sender === release) hold.sender = undefined;
   Object.assign(release, { hold: owner, victims: [hold] });
   if (owner === undefined) return;
   owner.uses.push(release);

@@ -8,7 +8,7 @@ import { unescapeBytes } from "../parse/calls";
 import { isRevocable, OpenHolds, revokeRelease } from "./open-holds";
 import { findTtlMs, listDone, measureSpreadMs, type Round } from "./rounds";
 import { findFirst } from "./senders";
-import { CLOCK_ERROR_MS, INFERRED, type TimedKey } from "./timeline";
+import { CLOCK_ERROR_MS, INFERRED, type TimedCommand, type TimedKey } from "./timeline";
 
 /** A client that keeps its keys for this much longer than twice its attempt's duration may be working under them. */
 const WORK_MS_MIN = 100;
@@ -160,6 +160,9 @@ function findHold(round: JudgedRound, state: TokenState, open: OpenHolds, setup:
     round.kind = continued === undefined ? "attempt" : "extension";
     return continued;
   }
+  // A separate EXPIRE sets the TTL of an acquire, or shortens it.
+  const expiring = round.kind === "write" && done.length >= state.quorum ? open.listWith(done[0]?.key) : [];
+  for (const each of expiring) each.validUntil = Math.min(each.validUntil, round.at + (findTtlMs(round) ?? NEVER));
   if (isTokenless && script?.stores && round.kind === "extension") round.kind = "attempt";
   const latest = state.hold;
   // A holder that uses its token again has not sent the plain DEL that looked like its release.
@@ -178,7 +181,9 @@ function findHold(round: JudgedRound, state: TokenState, open: OpenHolds, setup:
       return undefined;
     }
     // One script can both acquire and extend. With a value that repeats, it may also begin the next hold.
-    const isKept = hold.keys.some((key) => key.until > round.at && (!isTokenless || done.some((each) => each.key === key)));
+    const isKept = hold.keys.some(
+      (key) => key.until > round.at && (!isTokenless || done.some((each) => each.key === key)),
+    );
     if (done.length === 0 || !isKept) return undefined;
     round.kind = "extension";
     round.doubt = hold.isUnique ? undefined : "unproven";
@@ -199,7 +204,8 @@ function findHold(round: JudgedRound, state: TokenState, open: OpenHolds, setup:
   if (round.kind !== "release" && round.kind !== "extension") return undefined;
   // Only a random token can follow its own release harmlessly. A client that acquires with GET and SET may have been
   // refused by that GET, and now clean up.
-  const mayBeCleanUp = hold?.isBlind && !hold.isUnique && findFirst(round).followsRead && done.length === 0;
+  const mayBeCleanUp =
+    round.kind === "release" && hold?.isBlind && !hold.isUnique && findFirst(round).followsRead && done.length === 0;
   if (hold === undefined ? latest?.isUnique !== true : mayBeCleanUp) round.doubt = "unproven";
   return hold;
 }
@@ -207,7 +213,8 @@ function findHold(round: JudgedRound, state: TokenState, open: OpenHolds, setup:
 function applyUse(round: JudgedRound, hold: JoinedHold, state: TokenState, open: OpenHolds, setup: JudgeSetup): void {
   const { quorum, askedCount } = state;
   const isLate = round.at > hold.validUntil + CLOCK_ERROR_MS;
-  if (isLate && (hold.lapse === undefined || hold.lapse.use.kind === "read")) hold.lapse = { at: hold.validUntil, use: round };
+  if (isLate && (hold.lapse === undefined || hold.lapse.use.kind === "read"))
+    hold.lapse = { at: hold.validUntil, use: round };
   if (round.kind === "read") return;
   round.hold = hold;
   hold.sender ??= round;
@@ -225,8 +232,9 @@ function applyUse(round: JudgedRound, hold: JoinedHold, state: TokenState, open:
   const kept = hold.keys.filter(({ node, until }) => isPartial && !round.commands.has(node) && until >= round.at);
   const votes = done.length + kept.length;
   round.outcome = votes >= quorum ? "quorum" : votes >= needed ? "may_hold" : mayHaveQuorum ? "unknown" : "failed";
-  // A constant also extends the key of another hold.
-  hold.keys.push(...done.flatMap(({ key }) => (key && open.listWith(key).length === 0 ? key : [])));
+  // A constant also extends the key of another client.
+  const isOwn = ({ key, at }: TimedCommand): boolean => key?.from === at || (key?.token ?? hold.token) === hold.token;
+  hold.keys.push(...done.filter(isOwn).flatMap(({ key }) => (key && open.listWith(key).length === 0 ? key : [])));
   if (mayHaveQuorum) hold.validUntil = findValidUntil(round, hold.keys, quorum);
 }
 

@@ -71,9 +71,14 @@ export function omitEarlierRounds(commands: readonly TimedCommand[], from: numbe
  *
  * @param commands oldest first
  * @param startTimes by node: when its trace began
+ * @param errorMs how far the times of two nodes can be off
  * @returns their rounds, oldest first
  */
-export function joinRounds(commands: readonly TimedCommand[], startTimes: ReadonlyMap<string, number>): Round[] {
+export function joinRounds(
+  commands: readonly TimedCommand[],
+  startTimes: ReadonlyMap<string, number>,
+  errorMs: number,
+): Round[] {
   const byToken = [...groupedBy(commands, ({ token }) => token).values()];
   const inTurn = byToken.filter((own) => own[0].isInTurn && own.some(({ node }) => node !== own[0].node));
   const joined = new Set(inTurn.flat());
@@ -98,7 +103,7 @@ export function joinRounds(commands: readonly TimedCommand[], startTimes: Readon
     const earliest = Math.max(
       at - DELAY_MS_MAX,
       // The node's command of a round from before its trace was not seen, unless it is the next one to arrive.
-      Math.min(at - SAME_ROUND_MS, startTimes.get(node) ?? 0),
+      Math.min(at - SAME_ROUND_MS - errorMs, (startTimes.get(node) ?? 0) + SAME_ROUND_MS + errorMs),
       // Without a token, only the order of a client's commands keeps it out of a round that skipped this node.
       (isTokenless ? (reached.get(sender) ?? LONG_AGO) : LONG_AGO) - SAME_ROUND_MS,
     );

@@ -197,7 +197,9 @@ function isOwnValue(value: string, uses: readonly TimedCommand[], nodeCount: num
   // A heartbeat can come through several proxies. A script that stores a name acquires, whatever it found.
   const isName = listRandomIds(value).length === 0;
   return byNode.every((own) => {
-    const attempts = own.filter(({ role, isBlind, script }) => role === "attempt" || (isName && (isBlind || script?.stores)));
+    const attempts = own.filter(
+      ({ role, isBlind, script }) => role === "attempt" || (isName && (isBlind || script?.stores)),
+    );
     const first = attempts.find(({ connectionName }) => connectionName !== null) ?? attempts[0];
     return !attempts.some((each) => areOtherClients(each, first ?? each));
   });
@@ -233,9 +235,17 @@ function assignTokens(commands: readonly TimedCommand[], startKeys: readonly Tim
     }
   }
   const matched = matchSenders(
-    inferred.map(({ command: { node, at, role, isDone, host }, ...rest }) => ({ node, at, role, isDone, host, ...rest })),
+    inferred.map(({ command: { node, at, role, isDone, host }, ...rest }) => ({
+      node,
+      at,
+      role,
+      isDone,
+      host,
+      ...rest,
+    })),
   );
   for (const { command, sender } of inferred) command.token = INFERRED + matched.get(sender);
+  const turns = new Set(commands.flatMap(({ token, isInTurn }) => (isInTurn ? token : [])));
 
   for (const key of startKeys) {
     const isUse = (each: TimedCommand): boolean =>
@@ -245,6 +255,13 @@ function assignTokens(commands: readonly TimedCommand[], startKeys: readonly Tim
     const ofThread = (sender && INFERRED + sender) ?? (thread && `${INFERRED}thread ${thread}`);
     key.token = commands.find(isUse)?.token ?? ofThread ?? key.value;
   }
-  for (const command of commands)
-    if (acquires(command) && command.isDone && command.key !== undefined) command.key.token ??= command.token;
+  for (const command of commands) {
+    const { key, role, script, isDone, values } = command;
+    if (key === undefined || !isDone) continue;
+    if (acquires(command)) key.token ??= command.token;
+    // Redisson's holder sets its lease with a script that has no token, over a pool that its threads share.
+    const isLease = role === "extension" && script !== null && !script.stores && values.length === 0;
+    if (isLease && key.token !== undefined)
+      Object.assign(command, { token: key.token, isTokenless: false, isInTurn: turns.has(key.token) });
+  }
 }

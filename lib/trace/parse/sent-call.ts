@@ -101,7 +101,12 @@ export function toSentCall(call: Call, key: string, keepsValues: boolean): SentC
 /** Only the names of a call and of a script's first command, for a trace that lists no commands. */
 export function toBareCall({ name, inner }: Call): SentCall {
   const toName = (word: string): SentCommand => ({ name: copyText(word.toUpperCase()), args: [] });
-  return { ...toName(name), inner: inner.slice(0, 1).map((each) => toName(each.name)), hasMoreInner: true, isInTransaction: false };
+  return {
+    ...toName(name),
+    inner: inner.slice(0, 1).map((each) => toName(each.name)),
+    hasMoreInner: true,
+    isInTransaction: false,
+  };
 }
 
 export function toSentValue(printed: string, keepsStart: boolean): SentValue {

@@ -81,7 +81,9 @@ describe.each(REDLOCK_LIBRARIES.flatMap((library) => [library, `${library}-one-d
     expect(grants).not.toEqual([]);
     expect(join.clients.map(({ rounds }) => listWorkers(recording, rounds)).sort()).toEqual([[0], [1], [2]]);
     expect(listQuorums(recording, join)).toEqual(grants);
-    expect(listFindings(toFacts(join))).toEqual([]);
+    // The workers keep the lock busy, and the keys that redlock-py leaves do expire.
+    const facts = name === GIVES_UP_QUORUM.name ? ["saturated", "expired"] : ["saturated"];
+    expect(listFindings(toFacts(join)).filter(({ kind }) => !facts.includes(kind))).toEqual([]);
     const marks = toTimeline(toFacts(join), Math.round).lanes.flatMap((lane) => lane.marks);
     expect(marks.map(({ kind }) => kind).join()).not.toMatch(/lost_keys|second_holder|deleted_keys/);
     const rounds = join.clients.flatMap((client) => client.rounds);

@@ -37,7 +37,7 @@ function expectNoMistake(key: string, calls: readonly RecordedCall[], toAddress:
     nodes: [{ node: "a", period: { from: 0, until: durationMs, isComplete: true }, errorMs: 1 }],
     streams: [{ node: "a", database: null, commands: lockCommands, offsetMs: 0 }],
     isLock: true,
-findEngineClient: () => null,
+    findEngineClient: () => null,
     isOneServer: () => false,
   });
   const totals = { ...summary, reading: null, commands: commands.map((row) => ({ ...row, name: null })) };

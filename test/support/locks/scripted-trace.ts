@@ -125,7 +125,19 @@ export function playTrace(setup: Setup, play: (stage: Stage) => void) {
   const before = new Map([...lines.keys()].map((node) => [node, read(node)]));
   play(stage);
   stage.wait(EDGE_MS);
-  const nodes = Array.from(lines, ([node, own]) => ({ node, lines: own, before: before.get(node) ?? read(node), after: read(node) }));
+  const nodes = Array.from(lines, ([node, own]) => ({
+    node,
+    lines: own,
+    before: before.get(node) ?? read(node),
+    after: read(node),
+  }));
   const { rising, laggingNodes, lacksComparisons } = setup;
-  return traceLines(KEY, nodes, { from: 0, until: readTime(), epochMs: EPOCH_MS, rising, laggingNodes, lacksComparisons });
+  return traceLines(KEY, nodes, {
+    from: 0,
+    until: readTime(),
+    epochMs: EPOCH_MS,
+    rising,
+    laggingNodes,
+    lacksComparisons,
+  });
 }

@@ -12,7 +12,7 @@ const SAYS_OVERLAP = /at once|at the same time|Meanwhile/;
 const ALL_CLEAR = /No overlap was seen|took turns/;
 /** The trace's first and last commands may lack their counterparts on other nodes. */
 const EDGE_MS = 150;
-const FIXES_MAX = 4;
+const FIXES_MAX = 5;
 
 export interface Problem {
   readonly check:

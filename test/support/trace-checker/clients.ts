@@ -101,7 +101,7 @@ async function runClient(program: Program, client: Client, index: number, world:
       "SETNX and PEXPIRE": () =>
         ask(
           client.nodes,
-          async (node) => (await send(node, "SETNX", KEY, token)) && (await send(node, "PEXPIRE", KEY, ttl), 1),
+          async (node) => (await send(node, "SETNX", KEY, token)) && send(node, "PEXPIRE", KEY, ttl).then(() => 1),
         ),
       async "GET and SET"() {
         const free = await ask(client.nodes, async (node) => (await send(node, "GET", KEY)) === null);

@@ -87,6 +87,7 @@ export function applyFix(program: Program, fix: string): Program | null {
   if (/own (unique )?token, in one script/.test(fix)) changes.push({ token: "unique", release: "script" });
   if (/random token of its own/.test(fix)) changes.push({ token: "unique" });
   if (/SET key token NX PX/.test(fix)) changes.push({ acquire: "SET NX" });
+  if (/Correct its arguments/.test(fix)) changes.push({ hasBystander: false });
   if (/the same masters/.test(fix))
     changes.push({ clients: program.clients.map((client) => ({ ...client, nodes, database: 0 })) });
   const fixed = Object.assign({}, program, ...changes);

@@ -14,6 +14,8 @@ const onAll = (value: string, nodes = ALL) => Object.fromEntries([...nodes].map(
 const errors = (code: string, nodes: string, count = 50) =>
   [...nodes].map((node) => ({ node, counter: `errorstat_${code}`, count, withinMs: 10_000 }));
 
+type Client = ReturnType<Stage["client"]>;
+
 interface Case {
   /** Without it, the case is played on five nodes and on one. */
   readonly setup?: Setup;
@@ -78,7 +80,7 @@ const CASES: Record<string, Case> = {
     },
   },
   "unconditional_write, over a holder": {
-    says: /^10.0.0.12 wrote over the key of 10.0.0.11/,
+    says: /^10.0.0.12 wrote over the keys of 10.0.0.11/,
     play({ client, repeat, wait }, isFault) {
       repeat(3, 300, (index) => {
         client(11).acquire(ALL, token(index));
@@ -424,7 +426,11 @@ const CASES: Record<string, Case> = {
 };
 
 test("every rule has a case", () => {
-  expect(Object.keys(CASES).filter((name) => !name.includes(",")).sort()).toEqual(RULES.map(({ kind }) => kind).sort());
+  expect(
+    Object.keys(CASES)
+      .filter((name) => !name.includes(","))
+      .sort(),
+  ).toEqual(RULES.map(({ kind }) => kind).sort());
 });
 
 describe.each(Object.entries(CASES))("%s", (name, { setup, healthy, says, play }) => {
@@ -480,6 +486,39 @@ describe("a program that may be healthy", () => {
         (index) => stage.client(11).acquire(ALL, token(index)),
         (index) => stage.client(11).extend(ALL, token(index), 500),
       ),
+    "splits the vote twice, and cleans up": ({ client, repeat }) =>
+      repeat(2, 300, (round) => {
+        const parts = ["ab", "cd", "e"].map((nodes, index) => ({
+          nodes,
+          own: token(3 * round + index),
+          sender: client(11 + index),
+        }));
+        for (const { sender, nodes, own } of parts) sender.acquire(nodes, own);
+        for (const { sender, nodes, own } of parts) sender.acquire(ALL.replace(nodes, ""), own);
+        for (const { sender, own } of parts) sender.release(ALL, own);
+      }),
+    "passes its token to another host": (stage) =>
+      takeTurns(
+        stage,
+        (index) => {
+          for (const host of [11, 12, 11]) stage.client(host).enter(ALL, token(index));
+        },
+        (index) => stage.client(12).release(ALL, token(index)),
+      ),
+    "shares its name with an application on another server": ({ client, repeat, wait }) =>
+      repeat(3, 300, (index) => {
+        client(11).acquire("b", token(index));
+        client(12).acquire("a", token(10 + index));
+        wait(300);
+        client(11).release("b", token(index));
+        client(12).release("a", token(10 + index));
+      }),
+    "stores its result under an idempotency key": ({ client, repeat }) => {
+      client(11).acquire(ALL, A);
+      client(12).overwrite(ALL, '{"status":200}');
+      client(11).release(ALL, A);
+      repeat(3, 300, () => client(13).acquire(ALL, B));
+    },
     "sends EXPIRE for a key that it never had": ({ client, repeat }) =>
       repeat(4, 300, () => client(11).send(ALL, ["EXPIRE", KEY, 30])),
   };
@@ -505,6 +544,81 @@ describe("a program that may be healthy", () => {
     ).not.toContain("harm");
     expect(text).toMatch(/so none of their 6 attempts had a quorum. Each kept its keys/);
   });
+});
+
+describe("two unnamed processes on one host", () => {
+  const playPair = (play: (first: Client, second: Client, stage: Stage) => void) =>
+    playTrace(ONE, (stage) => play(stage.client(11, { port: 1 }), stage.client(11, { port: 2 }), stage));
+
+  test("are found if one deletes after its refusal, and the holder then misses its key", () => {
+    for (const release of ["delete", "release"] as const) {
+      const { findings, text } = playPair((holder, waiter, { wait }) => {
+        holder.acquire(ALL, A);
+        waiter.acquire(ALL, B);
+        waiter.delete(ALL);
+        wait(300);
+        holder[release](ALL, release === "delete" ? "DEL" : A);
+      });
+      expect(findings[0], text).toMatchObject({ kind: "deleted_by_other", level: "harm" });
+    }
+  });
+
+  test("get a guess for a DEL after an expiry, and a proof once both have released", () => {
+    const play = (releases: number) =>
+      playPair((slow, next, { wait }) => {
+        slow.acquire(ALL, A, 100);
+        wait(300);
+        next.acquire(ALL, B);
+        for (const each of [slow, next].slice(0, releases)) each.delete(ALL);
+      }).findings.map(({ kind, level }) => `${kind} ${level}`);
+    expect(play(1).slice(0, 2)).toEqual(["outlasts_ttl guess", "deleted_by_other guess"]);
+    expect(play(2)).toEqual(["outlasts_ttl harm", "deleted_by_other harm"]);
+  });
+
+  test("get no all-clear if they look like a pool", () => {
+    const { summary } = playPair((first, second, { repeat }) =>
+      repeat(3, 300, () => {
+        first.acquire(ALL, "1");
+        second.delete(ALL);
+      }),
+    );
+    expect(summary).toMatch(/had the lock 3 times. Whether holds overlapped is unknown: unnamed connections/);
+  });
+});
+
+test("a contended pool that releases with DEL over any connection is not accused", () => {
+  const port = fc.integer({ min: 1, max: 8 });
+  const holds = fc.array(fc.tuple(port, fc.array(port, { maxLength: 3 }), port), { minLength: 15, maxLength: 30 });
+  const property = fc.property(holds, (turns) => {
+    const { findings } = playTrace(ONE, ({ client }) => {
+      for (const [holder, refused, releaser] of turns) {
+        for (const each of [holder, ...refused]) client(11, { port: each }).acquire(ALL, "1");
+        client(11, { port: releaser }).delete(ALL);
+      }
+    });
+    expect(findings.filter(({ level }) => level !== "remark")).toEqual([]);
+  });
+  fc.assert(property, { numRuns: 200 });
+});
+
+test("waiting for one holder, or for the consumer of a flag, is no saturation", () => {
+  for (const isFlag of [false, true]) {
+    const { found } = playTrace(ONE, ({ client, repeat }) =>
+      repeat(isFlag ? 3 : 1, 0, () => {
+        client(11).acquire(ALL, "1");
+        repeat(20, 100, () => client(12).acquire(ALL, "1"));
+        client(isFlag ? 13 : 11).delete(ALL);
+      }),
+    );
+    expect(found.map(({ kind }) => kind)).not.toContain("saturated");
+  }
+});
+
+test("a lost holder is not hidden by another client's NOPERM errors", () => {
+  const { findings } = playTrace({ ...ONE, rising: errors("NOPERM", "a") }, ({ client, repeat }) =>
+    repeat(4, 500, () => client(11).extend(ALL, A)),
+  );
+  expect(findings.map(({ kind }) => kind)).toEqual(["lost_lock"]);
 });
 
 test("a client whose TTL is far shorter than another's is told to check its unit and clock", () => {
@@ -591,7 +705,7 @@ describe("the join", () => {
       client(11).release(ALL, A);
       client(11).acquire(ALL, B);
     });
-    expect(text).toMatch(/^10.0.0.12 deleted the keys of 10.0.0.11. Without holding the lock, it sends UNLINK[^\n]*$/);
+    expect(text).toMatch(/^10.0.0.12 deleted the keys of 10.0.0.11. Without holding that key, it sends UNLINK[^\n]*$/);
     expect(rows.join("\n")).toMatch(/1 attempt: 1 had a quorum.*1 extension: no quorum.*1 release: found no key/s);
   });
 

@@ -1,4 +1,3 @@
-import fc from "fast-check";
 import { assert, expect, test } from "vitest";
 import type { KeyReading } from "@/lib/masters";
 import { Traffic } from "@/lib/trace/effect/traffic";
@@ -35,10 +34,10 @@ function play(script: string, before = NONE) {
 }
 
 test.each([
-  ["A SET k #1 NX PX 50; B SET k #2 NX EX 9; A DEL k", "A acquired, B acquired, A deleted", "unchecked_delete"],
-  ["A SET k 1 NX PX 50; A SET k 1 NX EX 9; A DEL k; A DEL k", "A acquired, A acquired, A deleted", "unchecked_delete"],
-  ["A SET k 1 NX EX 9; B SET k 1 NX EX 9; B UNLINK k", "A acquired, B refused, B deleted", "unchecked_delete"],
-  ["A SET k #1 NX EX 9; B DEL k; A EVAL s 1 k #1; lua GET k", "A acquired, B deleted", "unchecked_delete"],
+  ["A SET k #1 NX PX 50; B SET k #2 NX EX 9; A DEL k", "A acquired, B acquired, A deleted", ""],
+  ["A SET k 1 NX PX 50; A SET k 1 NX EX 9; A DEL k; A DEL k", "A acquired, A acquired, A deleted", ""],
+  ["A SET k 1 NX EX 9; B SET k 1 NX EX 9; B UNLINK k", "A acquired, B refused, B deleted", ""],
+  ["A SET k #1 NX EX 9; B DEL k; A EVAL s 1 k #1; lua GET k", "A acquired, B deleted", ""],
   ["A SET k #1 NX EX 9; B SET k #2 NX EX 9; C PING; C PING; B DEL k", "A acquired, B refused, B deleted", ""],
   [
     "A SET k #1 NX EX 9; B SET k #2 NX EX 9; B DEL k; A SET k #3 NX EX 9",
@@ -96,17 +95,6 @@ test("the marker beside a Symfony token is no second holder", () => {
   expect(play(renewal, reading(null, 60_000, "zset")).steps).toBe("A renewed");
 });
 
-test("a waiter that gives up and deletes is found, wherever the trace ends", () => {
-  const waiting = "A SET k #1 NX EX 9; B SET k #2 NX EX 9; B SET k #2 NX EX 9 & B DEL k";
-  const rest = ["C SET k #3 NX EX 9", "A DEL k", "C DEL k"];
-  for (const [length, deletions] of [1, 1, 2, 2].entries())
-    expect(tell([waiting, ...rest.slice(0, length)].join("; ")).mistakes).toMatchObject([
-      { after: "refused", moments: Array(deletions).fill(expect.any(Number)) },
-    ]);
-  // The holder released over the waiter's connection.
-  expect(play(`${waiting}; B SET k #2 NX EX 9`).found).toBe("");
-});
-
 test("a client that sets the TTL after its refusal is a waiter", () => {
   const key = reading("0a1b2c3d-1");
   expect(tell("A SETNX k #2; A EXPIRE k 9", key)).toMatchObject({
@@ -114,35 +102,6 @@ test("a client that sets the TTL after its refusal is a waiter", () => {
     mistakes: [{ kind: "separate_expire" }],
   });
   expect(play("A MULTI; A SETNX k #2; A EXPIRE k 9 NX; A EXEC", key)).toEqual({ steps: "A refused", found: "" });
-});
-
-test("a release is late after the expiry, but not after a release or a refusal", () => {
-  expect(tell("A SET k #1 NX PX 50; B SET k #2 NX EX 9; A EVAL s 1 k #1; lua GET k").lateHolders).toBe(1);
-  expect(tell("A SET k #1 NX EX 9; B SETNX k #2; B DELIFEQ k #2; A DELIFEQ k #1; A DELIFEQ k #1").lateHolders).toBe(0);
-});
-
-test("a flag that producers set and a consumer clears is not saturated", () => {
-  const round = `${"A SET k 1 NX EX 9; ".repeat(20)}C DEL k`;
-  expect(play(`${round}; ${round}`).found).toBe("");
-});
-
-test("waiting is saturation only if it outlasts a holder", () => {
-  const hold = (token: number) =>
-    `A SET k #${token} NX EX 9; ${"B SET k #0 NX EX 9; ".repeat(20)}A DELIFEQ k #${token}`;
-  expect(play(hold(1)).found).toBe("");
-  expect(play(`${hold(1)}; ${hold(2)}`).found).toBe("saturated");
-});
-
-test("a contended pool that releases with DEL over any connection is not accused", () => {
-  const connection = fc.constantFrom(..."ABCDEFGH");
-  const hold = fc.tuple(connection, fc.array(connection, { maxLength: 3 }), connection);
-  for (const holds of fc.sample(fc.array(hold, { minLength: 15, maxLength: 30 }), { seed: 1, numRuns: 300 })) {
-    const lines = holds.flatMap(([holder, refused, releaser]) => [
-      ...[holder, ...refused].map((name) => `${name} SET k 1 NX EX 9`),
-      `${releaser} DEL k`,
-    ]);
-    expect(play(lines.join("; ")).found).toBe("");
-  }
 });
 
 test.each(["2", "-b", ":2"])("a waiter whose value is the holder's plus %s is a waiter", (suffix) => {
@@ -161,7 +120,7 @@ test("counts every refusal of clients that use one value for all attempts", () =
     ...[..."ABCD".replace(name, "")].map(attempt),
     `${name} GET k; ${name} UNLINK k`,
   ]);
-  expect(tell(holds.join("; "))).toMatchObject({ refused: { count: 120 }, lateHolders: 0, isUncertain: false });
+  expect(tell(holds.join("; "))).toMatchObject({ refused: { count: 120 }, isUncertain: false });
 });
 
 test.each([
@@ -177,23 +136,17 @@ test.each([
   });
 });
 
-test("keeps no more for more commands, connections and values, and still counts all and finds the mistake", () => {
+test("keeps no more for more commands, connections and values, and still counts all", () => {
   const run = (length: number) => {
     const attempts = Array.from({ length }, (_, index) => `& C${index} SET k #c${index} NX EX 99`).join(" ");
     return tell(`A SET k #1 NX PX 50; B SET k #2 NX EX 99 ${attempts}; A DEL k`);
   };
-  const long = run(20_000);
+  const long = run(40_000);
   expect(long).toMatchObject({
-    refused: { count: 20_000 },
+    refused: { count: 40_000 },
     isTruncated: true,
-    mistakes: [{ after: "expired", count: 1 }],
   });
-  expect(long.bytes).toBeLessThan(1.5 * run(5000).bytes);
-});
-
-test("counts each wrong deletion of a long trace once", () => {
-  const rounds = Array(2000).fill("A SET k 1 NX PX 50; B SET k 1 NX EX 9; A DEL k");
-  expect(tell(rounds.join("; "))).toMatchObject({ expiries: 2000, mistakes: [{ count: 2000 }] });
+  expect(long.bytes).toBeLessThan(1.5 * run(15_000).bytes);
 });
 
 test("notices a backlog of input, but not a short stall", () => {

@@ -111,7 +111,7 @@ describe("a Laravel unique job on two named workers", () => {
 
   test("may queue itself again", () => {
     expect(replay(requeued, KEY).text).not.toMatch(WARNING);
-    expect(replay(requeued, "lock:poll").conclusions.join()).toMatch(WARNING);
+    expect(replay(requeued, "lock:poll").text).toMatch(WARNING);
   });
 
   test("may be refused just before its worker releases", () => {

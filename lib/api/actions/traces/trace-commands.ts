@@ -25,7 +25,9 @@ export type Letters = Map<string, string>;
  * @param letters those that earlier lists of this trace have used. New ones are added to it.
  */
 export function toCommandList(
-  key: Pick<TracedKey, "resource" | "commands" | "omittedCommands" | "valueAtStart"> & { readonly conclusions?: readonly TracedConclusion[] },
+  key: Pick<TracedKey, "resource" | "commands" | "omittedCommands" | "valueAtStart"> & {
+    readonly conclusions?: readonly TracedConclusion[];
+  },
   startedAt: number,
   showsValues: boolean,
   letters: Letters = new Map(),

@@ -32,7 +32,12 @@ export function isLock(resource: string, lock: LockState | undefined): boolean {
 }
 
 /** @param from the start of the trace, Unix time in milliseconds */
-export function conclude(resource: string, found: readonly Finding[], from: number, durationMs: number): StoredConclusion[] {
+export function conclude(
+  resource: string,
+  found: readonly Finding[],
+  from: number,
+  durationMs: number,
+): StoredConclusion[] {
   return listConclusions(found).map(({ kind, text, moments }) => ({
     ...{ kind, text, resource, from, at: from + durationMs },
     ...(kind === "unchecked_delete" && { ends: moments.slice(-ENDS_MAX).map((at) => Math.round(from + at)) }),
@@ -42,7 +47,11 @@ export function conclude(resource: string, found: readonly Finding[], from: numb
 /** The earlier conclusions about a key that this trace had the chance to repeat, and did not. */
 export function markOutdated(
   earlier: readonly StoredConclusion[],
-  { resource, facts, found }: { readonly resource: string; readonly facts: TraceFacts; readonly found: readonly Finding[] },
+  {
+    resource,
+    facts,
+    found,
+  }: { readonly resource: string; readonly facts: TraceFacts; readonly found: readonly Finding[] },
 ): StoredConclusion[] {
   const disproved = earlier.filter(({ kind, isOutdated }) => !isOutdated && disproves(facts, found, kind));
   return disproved.map((each) => ({ ...each, resource, isOutdated: true }));

@@ -29,8 +29,8 @@ import {
   concealFinding,
   type Finding,
   findLastKey,
-  listFindings,
   listConclusions,
+  listFindings,
   type TraceFacts,
   toAnswer,
 } from "@/lib/trace";
@@ -269,7 +269,9 @@ async function runTrace(
       for (const key of selected) {
         const lock = locks.get(key.resource);
         const seen = [...all.answers].flatMap(([master, answer]) =>
-          answer?.kind === "traced" ? [[master, (master.id === node ? key : answer.keys[0])?.seen ?? null] as const] : [],
+          answer?.kind === "traced"
+            ? [[master, (master.id === node ? key : answer.keys[0])?.seen ?? null] as const]
+            : [],
         );
         // On a busy lock, the join, the findings and the table are each slow, so other requests run between them.
         await yieldTurn();

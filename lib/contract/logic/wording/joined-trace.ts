@@ -4,7 +4,7 @@ import { formatDuration } from "../../helpers/duration";
 import { countOf, joinWithAnd } from "../../helpers/words";
 import type { JoinedRow, JoinedTrace } from "../../schemas/holders/joined-trace";
 import type { Trace } from "../../schemas/holders/trace";
-import type { LockFinding, TraceAnswer } from "../../schemas/holders/trace-answer";
+import type { TraceAnswer } from "../../schemas/holders/trace-answer";
 import { formatTraceTime } from "./trace-commands";
 
 const LEGEND = 'Under a node, a number counts the commands that took effect; "none" means that the node ran none.';
@@ -43,7 +43,7 @@ export function describeOneNodeTrace(obstacle: string): string {
   return `The trace covers only one node, because ${obstacle}.`;
 }
 
-type Answered = Partial<Pick<Trace, "answer" | "joined" | "conclusions" | "notes">>;
+type Answered = Partial<Pick<Trace, "answer">>;
 
 /** The rising counters of a trace, without the errors that a finding names. */
 export function listOtherRising(trace: Answered & Pick<Trace, "rising">): Trace["rising"] {
@@ -51,14 +51,9 @@ export function listOtherRising(trace: Answered & Pick<Trace, "rising">): Trace[
   return trace.rising?.filter(({ counter }) => !words.has(counter.replace("errorstat_", "")));
 }
 
-/** The answer of a trace. A console before 0.13 has only the released fields. */
-export function readTraceAnswer({ answer, joined, conclusions = [], notes = [] }: Answered): TraceAnswer {
-  if (answer !== undefined) return answer;
-  const findings = [...(joined?.findings ?? []), ...conclusions.filter(({ isOutdated }) => !isOutdated)].map(
-    ({ kind, text }): LockFinding => ({ kind, text, level: "fault", fix: "", clients: [], nodes: [] }),
-  );
-  const summary = findings.length === 0 ? (joined?.summary ?? null) : null;
-  return { findings, summary, warnings: [...(joined?.notes ?? []), ...notes], details: [] };
+/** The answer of a trace. A trace without a name has none for its keys. */
+export function readTraceAnswer({ answer }: Answered): TraceAnswer {
+  return answer ?? { findings: [], summary: null, warnings: [], details: [] };
 }
 
 export function describeJoinedLegend({ nodes }: Pick<JoinedTrace, "nodes">): string {

@@ -99,7 +99,6 @@ const runFields = {
     .enum(["duration", "byte_limit", "cancelled", "connection_lost"])
     .meta({ title: "TraceEnd" })
     .describe("Why the trace ended. Unless it is `duration`, clients may be missing."),
-  notes: z.array(z.string()).describe("What the result may be missing, and why."),
   rising: risingSchema,
 };
 
@@ -175,6 +174,7 @@ export const refusedKeysSchema = z
         "Keys that clients failed to take at least twice, those with the most attempts first. " +
           "Deduplication keys are refused too.",
       ),
+    notes: z.array(z.string()).describe("What the result may be missing, and why."),
     ...runFields,
   })
   .meta({ title: "RefusedKeys" });

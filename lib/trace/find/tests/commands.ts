@@ -27,7 +27,9 @@ export function ofMistake<Kind extends Mistake["kind"]>(
 /** A holder also shortens the TTL instead of a release, to keep the lock for a least time. */
 export const hasShortenedTtl = ofTotals(({ commands }, facts) => {
   const expired = commands.some(({ effect }) => effect?.kind === "shortened_ttl") ? listExpired(facts) : [];
-  return expired.length > 0 && { count: expired.length, level: expired.some(({ lapse }) => lapse) ? "fault" : "remark" };
+  return (
+    expired.length > 0 && { count: expired.length, level: expired.some(({ lapse }) => lapse) ? "fault" : "remark" }
+  );
 });
 
 /** PERSIST is deliberate, and a client may set the TTL again with its next command. */

@@ -43,7 +43,8 @@ export function overwrites(facts: TraceFacts): readonly Found[] {
   const { overlaps, found } = selectOverlaps(facts, "overwritten");
   const writes = facts.join.clients.flatMap(({ label, rounds }) =>
     rounds.flatMap((round) => {
-      const hold = findFirst(round).isBlind && findFirst(round).replaced ? (round.victims?.[0] ?? round.hold) : undefined;
+      const hold =
+        findFirst(round).isBlind && findFirst(round).replaced ? (round.victims?.[0] ?? round.hold) : undefined;
       return hold?.sender && hold.isBlind ? { label, round, hold, senders: compareSenders(round, hold.sender) } : [];
     }),
   );

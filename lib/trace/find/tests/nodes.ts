@@ -8,6 +8,7 @@ import { listDifferentTtls, measureDelays, measureKeptMs } from "../../join/meas
 import { findObstacles, isLeft, type Obstacle } from "../../join/obstacles";
 import type { JudgedRound } from "../../join/outcomes";
 import { findMedian, findTtlMs, listDone } from "../../join/rounds";
+import { INFERRED } from "../../join/timeline";
 import { distinct, type Found, type TraceFacts } from "../finding";
 import { eachClient, hasFailed, listErrorCodes, listRounds, type Test } from "./each-client";
 
@@ -34,14 +35,18 @@ export function rejectsWrites(facts: TraceFacts): readonly Found[] {
     const attempts = rounds.filter(({ kind, commands }) => commands.has(node) && kind === "attempt");
     if (attempts.filter((round) => listDone(round).length > 0).length > 1) return { node, isProven: true };
     // A script that compares and finds no key may be a lost holder's extension, and ERR may be any client's.
-    const asked = rounds.filter(({ kind, commands }) => commands.has(node) && (kind === "attempt" || kind === "extension"));
+    const asked = rounds.filter(
+      ({ kind, commands }) => commands.has(node) && (kind === "attempt" || kind === "extension"),
+    );
     const isNamed = listCodes([node]).some((code) => code !== "ERR");
     return isNamed && asked.length > 1 ? { node, isProven: attempts.length > 1 } : [];
   });
   if (rejecting.length === 0) return [];
   const names = rejecting.map(({ node }) => node);
   const level = rejecting.length > countSpare(facts.join) ? "harm" : "fault";
-  return [{ nodes: names, items: listCodes(names), level: rejecting.every(({ isProven }) => isProven) ? level : "guess" }];
+  return [
+    { nodes: names, items: listCodes(names), level: rejecting.every(({ isProven }) => isProven) ? level : "guess" },
+  ];
 }
 
 /** `count` is the number of attempts, if the other nodes are too few for a quorum. */
@@ -71,7 +76,8 @@ export const missesGrantedNodes = eachClient((client, facts) => {
     const wasGranted = (node: string): boolean =>
       rounds.some(({ hold }) => hold?.keys.some((key) => key.node === node));
     const nodes = listMissedNodes(rounds, facts.join, LATE_MS_MAX).filter(wasGranted);
-    if (nodes.length === 0) continue;
+    // A single command without a token may be a part of another round.
+    if (nodes.length === 0 || (rounds.length === 1 && rounds[0]?.token.startsWith(INFERRED))) continue;
     const level = variant === "extension" && nodes.length > countSpare(facts.join) ? "harm" : "fault";
     return { nodes, variant, level, items: listErrorCodes(nodes, facts).filter((code) => !LOGIN_ERROR.test(code)) };
   }
@@ -145,7 +151,9 @@ export function usesSeparateDatabase({ join }: TraceFacts): readonly Found[] {
   const others = join.clients.map(({ label }) => label);
   return [...join.otherDatabases].flatMap(([database, commands]) => {
     const attempts = commands.filter(({ role, isBlind }) => role === "attempt" || (isBlind && join.isLock));
-    const clients = distinct(attempts.map(({ connectionName, address }) => connectionName ?? toHost(address)));
+    // A client of both databases may serve several tenants.
+    const labels = distinct(attempts.map(({ connectionName, address }) => connectionName ?? toHost(address)));
+    const clients = labels.filter((label) => !others.includes(label));
     const found = { level: "guess", variant: "separate", clients, others, databases: [database] } as const;
     return clients.length > 0 && others.length > 0 ? found : [];
   });

@@ -1,0 +1,92 @@
+// Random programs against the trace. test/README.md explains the checker.
+
+import { describe, expect, test } from "vitest";
+import { SEED } from "../../support/seed";
+import { IS_SOAK } from "../../support/soak";
+import { checkProgram, checkSeeds, Score } from "../../support/trace-checker/check";
+import type { Client, Program } from "../../support/trace-checker/program";
+
+const PROGRAMS = IS_SOAK ? 50_000 : 1000;
+const LEADING_SHARE_MIN = 0.95;
+/** Saying "unknown" to everything must fail too. */
+const ALL_CLEAR_SHARE_MIN = 0.85;
+
+test(`the trace of ${PROGRAMS} random programs agrees with their logs`, { timeout: 3_600_000 }, async () => {
+  const score = await checkSeeds(SEED, PROGRAMS);
+  const { counts } = score;
+  if (IS_SOAK) console.log(counts, score.tally());
+  const problems = score.problems.filter(({ check }) => check !== "proof does not lead");
+  expect(problems.slice(0, 10).map(({ check, detail, program }) => `${program.seed} ${check}: ${detail}`)).toEqual([]);
+  const missed = (score.tally()["proof does not lead"] ?? 0) / (counts["whose writes show an overlap"] ?? 0);
+  expect(1 - missed).toBeGreaterThanOrEqual(LEADING_SHARE_MIN);
+  expect((counts["healthy with an all-clear"] ?? 0) / (counts.healthy ?? 0)).toBeGreaterThan(ALL_CLEAR_SHARE_MIN);
+});
+
+/** @returns the levels and kinds of the findings, and the whole text */
+async function trace(changes: Partial<Program>, client: (index: number) => Partial<Client> = () => ({})) {
+  const delaysMs = changes.delaysMs ?? [0.5];
+  const clients = [0, 1].map(
+    (index): Client => ({
+      ...{ host: `127.0.0.${11 + index}`, name: `job-${index}`, nodes: [...delaysMs.keys()], database: 0 },
+      ...{ work: "long", connections: "one", ...client(index) },
+    }),
+  );
+  const program: Program = {
+    ...{ seed: 1, delaysMs, acquire: "SET NX", token: "unique", sharesName: false, release: "script" },
+    ...{ cleansUp: "granted", ttlMs: 700, clients, hasBystander: false, traceFrom: -200, traceUntil: 4800, ...changes },
+  };
+  const score = new Score();
+  const answer = await checkProgram(program, score);
+  expect(score.problems).toEqual([]);
+  return { ...answer, kinds: answer.findings.map(({ level, kind }) => `${level} ${kind}`) };
+}
+
+describe("work that outlasts the TTL", () => {
+  test("is a guess, and no all-clear, if the release only reads", async () => {
+    const { kinds, joinedSummary } = await trace({ release: "GET and DEL" });
+    expect(kinds).toEqual(["guess outlasts_ttl"]);
+    expect(joinedSummary).toContain("Whether holds overlapped is unknown");
+  });
+
+  test("is proven with a constant value and a pool", async () => {
+    const { text } = await trace({ token: "constant" }, () => ({ connections: "pool" }));
+    expect(text).toMatch(/^The work of job-0 and job-1 outlasts the TTL.*Meanwhile/);
+  });
+
+  test.each([false, true])("leads, and the plain DEL follows; on one host: %s", async (isOneHost) => {
+    const { kinds, text } = await trace({ release: "DEL" }, () => (isOneHost ? { host: "127.0.0.11" } : {}));
+    expect(kinds.slice(0, 2)).toEqual(["harm outlasts_ttl", "harm deleted_by_other"]);
+    expect(text).not.toContain("another token");
+  });
+
+  test("is not hidden by a bystander's invalid command", async () => {
+    const { kinds, harm } = await trace({ hasBystander: true });
+    expect(kinds).toEqual(["harm outlasts_ttl", "fault rejected"]);
+    expect(harm?.kind).toBe("outlasts_ttl");
+  });
+});
+
+test("two pools that release with DEL on five nodes took turns", async () => {
+  const program = { delaysMs: [0.5, 0.5, 0.5, 0.5, 0.5], release: "DEL" } as const;
+  const { kinds, summary } = await trace(program, () => ({ work: "short", connections: "pool" }));
+  expect(kinds).toEqual(["remark plain_delete"]);
+  expect(summary).toMatch(/^job-0 and job-1 took turns.*No overlap was seen.$/);
+});
+
+test("two names on one host are two clients, also with one token", async () => {
+  const program = { acquire: "reentrant script", token: "name", sharesName: true } as const;
+  const { text } = await trace(program, () => ({ host: "127.0.0.11", work: "short" }));
+  expect(text).toMatch(/^job-0 and job-1 use the same token/);
+});
+
+test("clients that acquire with GET and SET have lanes, and their overlap", async () => {
+  const { lanes } = await trace({ acquire: "GET and SET", release: "DEL" });
+  expect(lanes.map(({ label }) => label)).toEqual(["job-0", "job-1"]);
+  expect(lanes.flatMap(({ marks }) => marks.map(({ kind }) => kind))).toContain("second_holder");
+});
+
+test("clients in two databases get a guess that names both", async () => {
+  const { kinds, text } = await trace({}, (index) => ({ database: index, work: "short" }));
+  expect(kinds).toEqual(["guess databases"]);
+  expect(text).toMatch(/^job-1 locks this name in database 1, and so does not exclude job-0/);
+});

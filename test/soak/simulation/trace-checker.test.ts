@@ -1,0 +1,2 @@
+// The whole run of the file in CI.
+import "../../ci/simulation/trace-checker.test";
