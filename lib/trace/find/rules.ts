@@ -88,7 +88,7 @@ export const RULES: readonly Rule[] = [
           ? `${pick("it", "one")} still used the lock ${formatMs(ms)} after its end`
           : `${formatMs(ms)} passed without a renewal, with a TTL of ${formatMs(ttlMs)}`;
       if (level === "guess")
-        return `The work of ${who} may outlast the TTL: the lock expired, and a later command without a token may have been its release.`;
+        return `The work of ${who} may outlast the TTL: the lock expired, and a later command may have been its release.`;
       const overlap = count === 0 ? "" : ` Meanwhile, ${pick(whom, "another holder")} had the lock.`;
       return `The work of ${who} outlasts the TTL: ${times}.${overlap}`;
     },

@@ -202,10 +202,11 @@ function findHold(round: JudgedRound, state: TokenState, open: OpenHolds, setup:
   if (round.kind === "unclear" && (state.hasFailed || hasLostKeys(hold, round, state.quorum))) round.kind = "release";
   if (round.kind === "release" && hold === undefined && state.hasFailed) round.kind = "clean_up";
   if (round.kind !== "release" && round.kind !== "extension") return undefined;
-  // Only a random token can follow its own release harmlessly. A client that acquires with GET and SET may have been
-  // refused by that GET, and now clean up.
-  const mayBeCleanUp =
-    round.kind === "release" && hold?.isBlind && !hold.isUnique && findFirst(round).followsRead && done.length === 0;
+  // Only a random token can follow its own release harmlessly. With any other, the client may have given up that hold
+  // and been refused since, by an acquire or by the GET before a SET, so that it now cleans up.
+  const mayBeRefused =
+    (state.hasFailed && !isHolding) || (hold?.isBlind && findFirst(round).followsRead && done.length === 0);
+  const mayBeCleanUp = round.kind === "release" && hold?.isUnique === false && mayBeRefused;
   if (hold === undefined ? latest?.isUnique !== true : mayBeCleanUp) round.doubt = "unproven";
   return hold;
 }

@@ -90,3 +90,8 @@ test("clients in two databases get a guess that names both", async () => {
   expect(kinds).toEqual(["guess databases"]);
   expect(text).toMatch(/^job-1 locks this name in database 1, and so does not exclude job-0/);
 });
+
+test("the clean-up of a client that gave up a hold with the same name is no late release", async () => {
+  const score = await checkSeeds(11592, 1);
+  expect(score.problems).toEqual([]);
+});
