@@ -49,7 +49,7 @@ export function listOmissions({ join, node }: TraceFacts, found: readonly Findin
     join.clients.length > CLIENTS_MAX &&
       `Only the ${CLIENTS_MAX} busiest of ${join.clients.length} clients are listed.`,
     join.omittedCommands > 0 &&
-      `The table covers the first ${formatMs(join.until - join.from)}, and leaves out ${countOf(join.omittedCommands, "later command")}.`,
+      `The table and the search for overlaps cover the first ${formatMs(join.until - join.from)}, and leave out ${countOf(join.omittedCommands, "later command")}.`,
   ].filter((note) => note !== false);
 }
 

@@ -3,7 +3,7 @@
 import { CONCLUSION_LABELS, type Conclusion } from "@/lib/contract";
 import { concealFinding, wordFinding } from "../find/find";
 import type { Finding, TraceFacts } from "../find/finding";
-import { findDoubt, isComplete } from "./summary";
+import { findDoubt, isComplete, isFollowed } from "./summary";
 
 export interface TracedConclusion extends Pick<Conclusion, "kind" | "text"> {
   /** The times of the commands on which it rests, in milliseconds since the start of the trace. */
@@ -38,8 +38,12 @@ function toConclusionKind({ kind }: Finding): string {
  */
 export function disproves(facts: TraceFacts, found: readonly Finding[], conclusion?: Conclusion["kind"]): boolean {
   const { clients, holds } = facts.join;
-  if (!isComplete(facts, found) || findDoubt(facts) !== null || found.some(({ level }) => level === "harm"))
-    return false;
+  // One whole hold on one node shows how the lock is acquired.
+  const isLocal = conclusion === "separate_expire" || conclusion === "data_key";
+  const isClear = isLocal ? isFollowed(found) : isComplete(facts, found) && findDoubt(facts) === null;
+  if (!isClear || found.some(({ level }) => level === "harm")) return false;
+  // A trace without a name keeps no values, so it cannot compare them.
+  if (conclusion === "mismatched_release" && facts.totals?.commands.length === 0) return false;
   if (conclusion === undefined) return clients.some(({ rounds }) => rounds.some(({ outcome }) => outcome === "quorum"));
   const kinds = found.map((each) => (each.kind === "plain_delete" ? "unchecked_delete" : toConclusionKind(each)));
   return !kinds.includes(conclusion) && holds.some(({ from, isReleased }) => isReleased && Number.isFinite(from));

@@ -20,6 +20,7 @@ export function findDoubt({ join }: TraceFacts): string | null {
   const isOpen = ({ isReleased, keys }: JoinedHold): boolean =>
     !isReleased && !keys.some(({ hasLastTtl, isTakenOver }) => hasLastTtl || isTakenOver);
   const open = join.holds.filter((hold, index) => isOpen(hold) && join.holds[index + 1] !== undefined).length;
+  if (join.omittedCommands > 0) return "the later commands were too many to judge";
   if (doubts.includes("unnamed")) return "unnamed connections of one host cannot be told apart";
   if (open > 0) return `${countOf(open, "hold")} had no release by its holder before the next began`;
   if (doubts.length > 0) return "some commands may belong to another hold";
@@ -30,9 +31,11 @@ export function findDoubt({ join }: TraceFacts): string | null {
 /** Whether the trace saw every node for its whole duration, and could infer the effect of each command. */
 export function isComplete({ join, totals }: TraceFacts, findings: readonly Finding[]): boolean {
   const isTraced = join.nodes.every(({ isTracedThroughout, period }) => isTracedThroughout && period?.isComplete);
-  return (
-    isTraced && totals !== null && join.omittedCommands === 0 && !findings.some(({ kind }) => UNFOLLOWED.includes(kind))
-  );
+  return isTraced && totals !== null && join.omittedCommands === 0 && isFollowed(findings);
+}
+
+export function isFollowed(findings: readonly Finding[]): boolean {
+  return !findings.some(({ kind }) => UNFOLLOWED.includes(kind));
 }
 
 export function summarize(facts: TraceFacts, findings: readonly Finding[]): string {
@@ -40,7 +43,7 @@ export function summarize(facts: TraceFacts, findings: readonly Finding[]): stri
   const attempts = join.clients.flatMap((client) => listRounds(client, "attempt"));
   const doubt = findDoubt(facts);
   const isHarmless = findings.every(({ level }) => level !== "harm");
-  const isHealthy = isHarmless && doubt === null && !findings.some(({ kind }) => UNFOLLOWED.includes(kind));
+  const isHealthy = isHarmless && doubt === null && isFollowed(findings);
   const refused = join.clients.filter((client) => listRounds(client, "attempt").some(hasFailed));
   const refusals = attempts.filter(hasFailed).length;
   const unknown = attempts.filter(({ outcome }) => outcome === "unknown").length;

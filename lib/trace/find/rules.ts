@@ -48,7 +48,7 @@ export const RULES: readonly Rule[] = [
     level: "guess",
     test: commands.ofMistake("data_key", ({ content }) => ({ items: [content] })),
     sentence: ({ items }) =>
-      `This key is data, by its content: it holds ${items[0]}, which is not what the refused clients would write.`,
+      `This key may be data: it holds ${items[0]}, which is not what the refused clients would write.`,
     fix: "Give the lock another name, unless the key is meant to refuse a repeated request, and do not delete it.",
   },
   {
@@ -67,10 +67,10 @@ export const RULES: readonly Rule[] = [
     level: "harm",
     supersedes: [...LOSS, "deleted_by_other", "shortened_ttl", "reentered", "uncertain", "plain_delete"],
     test: holders.overwrites,
-    sentence: ({ Who, keys, level }) =>
+    sentence: ({ Who, keys, level, variant }) =>
       level === "guess"
         ? "Several connections wrote the key without NX, one over the other's value, so they may be two holders."
-        : `${Who} wrote over ${keys} without NX, so ${level === "harm" ? "they held the lock" : "both could work"} at once.`,
+        : `${Who} wrote over ${keys} without NX, so ${level === "harm" && variant !== "unproven" ? "they held the lock" : "both could work"} at once.`,
     fix: ({ level }) =>
       level === "guess"
         ? LIKE_A_POOL
@@ -151,7 +151,7 @@ export const RULES: readonly Rule[] = [
     supersedes: [...NO_QUORUM, "lost_lock", "failing_script"],
     test: nodes.rejectsWrites,
     sentence: (found) =>
-      `${found.Where} granted no attempt, although no key was in the way${found.level === "harm" ? ", so nobody can acquire the lock" : ""}.${describeErrors(found)}`,
+      `${found.Where} ${found.level === "guess" ? "may reject the lock's writes" : "granted no attempt"}, although no key was in the way${found.level === "harm" ? ", so nobody can acquire the lock" : ""}.${describeErrors(found)}`,
     fix: ({ items }) =>
       items.includes("OOM")
         ? "Free memory there, or raise maxmemory."
@@ -193,7 +193,7 @@ export const RULES: readonly Rule[] = [
     supersedes: LOSS,
     test: nodes.missesGrantedNodes,
     sentence: (found) =>
-      `${found.Where} ran no ${found.variant} of ${found.who}, although ${found.nodes?.length === 1 ? "it" : "they"} had granted the lock.${describeErrors(found)}`,
+      `${found.Where} ran no ${found.variant} of ${found.who}, although ${found.nodes?.length === 1 ? "it" : "they"} ${found.level === "guess" ? "may have" : "had"} granted the lock.${describeErrors(found)}`,
     fix: ({ variant }) => `Send each ${variant} to every node, and check the client's log for errors from these.`,
   },
   {

@@ -30,7 +30,10 @@ export function groupByClient(
   const findRoot = (id: string): string => {
     let root = id;
     while (parents.has(root)) root = parents.get(root) as string;
-    if (root !== id) parents.set(id, root);
+    for (let at = id, next = id; at !== root; at = next) {
+      next = parents.get(at) as string;
+      parents.set(at, root);
+    }
     return root;
   };
   const unite = (id: string, other: string): void => {

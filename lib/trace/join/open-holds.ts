@@ -40,7 +40,7 @@ export class OpenHolds {
     const touched = [...round.commands.values()].flatMap(({ key }) => this.listWith(key));
     const own = this.#holds.filter((hold) => !hold.isReleased && mayBeOf(round, hold));
     const live = own.findLast((hold) => touched.includes(hold));
-    const { isChecked, isByWorkers, followsRead, values } = findFirst(round);
+    const { isChecked, isByWorkers, values } = findFirst(round);
     const [current] = touched.slice(-1);
     if (isByWorkers && current !== undefined) return live ?? this.#suspect(round, current);
     const failure = round.kind === "extension" ? undefined : this.#findFailure(round);
@@ -55,6 +55,7 @@ export class OpenHolds {
     if (live !== undefined) {
       const isSure = isCompared || compareSenders(round, live.sender ?? round) === "same";
       if (!isSure) round.doubt = "unnamed";
+      if (followsRefusingRead(round, live)) round.doubt = "unproven";
       return isSure ? live : this.#suspect(round, live, own);
     }
     if (isCompared && values[0] === current?.value) return current;
@@ -62,8 +63,8 @@ export class OpenHolds {
     const reopened = round.kind === "release" ? this.#reopen(round, earlier) : undefined;
     if (reopened !== undefined) return reopened;
     if (earlier !== undefined) {
-      // A client that acquires with GET and SET may have been refused by that GET, and now clean up.
-      const mayBeCleanUp = earlier.isBlind && followsRead;
+      // Its keys are gone, so any GET before it may have been a refusal.
+      const mayBeCleanUp = earlier.isBlind && findFirst(round).followsRead;
       // An attempt that seemed to fail may have counted as a hold for its client.
       const hasLaterKeys = this.#failures.some(
         (each) => each.at > earlier.from && listDone(each).length > 0 && compareSenders(round, each) !== "other",
@@ -73,7 +74,8 @@ export class OpenHolds {
         round.doubt = "unproven";
       return earlier;
     }
-    if (current !== undefined && (current.sender === undefined || isCompared)) return current;
+    const reachesMost = 2 * round.commands.size > (current?.keys.length ?? 0);
+    if (current !== undefined && ((current.sender === undefined && reachesMost) || isCompared)) return current;
     round.doubt = "unproven";
     if (current !== undefined) this.#suspect(round, current);
     return this.#holds.find((hold) => hold.sender === undefined && !hold.isReleased && hold.validUntil < round.at);
@@ -110,12 +112,11 @@ export class OpenHolds {
    * then belongs to the expired hold that it was suspected of, or to none.
    */
   #reopen(round: JudgedRound, earlier: JoinedHold | undefined): JoinedHold | undefined {
-    const hold = this.#holds.findLast((each) => {
-      const release = each.uses.at(-1);
-      if (release?.doubt !== "unnamed" || !each.isReleased || each.sender === undefined) return false;
-      return earlier === undefined ? compareSenders(round, each.sender) === "same" : earlier.suspect === release;
-    });
-    if (hold !== undefined) revokeRelease(hold, earlier);
+    const hold = this.#holds.findLast((each) => each.isReleased && mayBeOf(round, each));
+    const release = hold?.uses.at(-1);
+    if (hold?.sender === undefined || release?.doubt !== "unnamed") return undefined;
+    if (compareSenders(round, hold.sender) !== "same" || (earlier && earlier.suspect !== release)) return undefined;
+    revokeRelease(hold, earlier);
     return hold;
   }
 
@@ -126,6 +127,13 @@ export class OpenHolds {
     if (hasExpired && round.kind === "release" && candidates.includes(before)) before.suspect ??= round;
     return hold;
   }
+}
+
+/** A client that acquires with GET and SET may have been refused by that GET, and now clean up. */
+export function followsRefusingRead(round: JudgedRound, { isBlind }: JoinedHold): boolean {
+  const { followsRead, script } = findFirst(round);
+  // Before a DEL that finds a key, the GET may have been the release's own comparison.
+  return round.kind === "release" && isBlind && followsRead && (script !== null || listDone(round).length === 0);
 }
 
 /** Whether a hold's release may turn out to be another process's. Anyone may have deleted a key from before the trace. */

@@ -65,7 +65,9 @@ function judgeOverlap(first: JoinedHold, second: JoinedHold, from: number): Over
   if (sharesKey && (first.value === undefined || first.value !== second.value)) return null;
   if (sharesKey) return ifUsed("shared_token", isUsed && (!first.isUnique || (first.isReleased && second.isReleased)));
   const { lostTo } = first;
-  if (lostTo !== undefined && lostTo.at <= Math.min(from, expiredAt) && findFirst(lostTo).name !== "removal") {
+  // A release would have reached its other keys too.
+  const isPartlyLost = use === undefined && first.sender === undefined && first.keys.some(({ until }) => until > from);
+  if (lostTo && lostTo.at <= Math.min(from, expiredAt) && findFirst(lostTo).name !== "removal" && !isPartlyLost) {
     const isByCoHolder = lostTo.kind === "release" && lostTo.victims?.includes(first) !== true;
     return isByCoHolder ? null : ifUsed(findFirst(lostTo).isBlind ? "overwritten" : "deleted");
   }

@@ -757,3 +757,34 @@ test("no two sentences of an answer disagree on who held the lock", () => {
   });
   fc.assert(property, { numRuns: 400 });
 });
+
+test("a document that replaces a key is no stored result if its holder still releases", () => {
+  const { text } = playTrace(ONE, ({ client, wait }) => {
+    client(11).acquire(ALL, A);
+    wait(100);
+    client(12).overwrite(ALL, '{"owner":"B"}');
+    wait(100);
+    client(11).release(ALL, A);
+  });
+  expect(text).toMatch(/^10.0.0.12 wrote over the keys of 10.0.0.11/);
+});
+
+test("a DEL on one node does not release a hold from before the trace on three", () => {
+  const { text } = playTrace({ before: onAll(A, "abc") }, ({ client, wait }) => {
+    wait(200);
+    client(11).delete("c");
+    wait(100);
+    client(12).acquire(ALL, B);
+  });
+  expect(text).toContain("The first had lost its key on node c");
+});
+
+test("a client that gives up the one node of five that it reaches can never acquire", () => {
+  const { findings } = playTrace({}, ({ client, repeat }) =>
+    repeat(8, 200, () => {
+      client(11).acquire("a", A);
+      client(11).release("a", A);
+    }),
+  );
+  expect(findings[0]?.level).toBe("harm");
+});

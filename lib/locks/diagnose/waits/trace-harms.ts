@@ -11,10 +11,11 @@ const LOCKS_MAX = 1000;
 const KEPT_MS = 3_600_000;
 
 /** Kinds that stored entries may have, as the findings that now state them. */
-const STORED_KINDS: Readonly<Record<string, Partial<Finding>>> = {
-  overwritten_by_other: { kind: "unconditional_write" },
-  unchecked_delete: { kind: "deleted_by_other", count: 0, variant: "other", items: ["DEL"] },
-};
+function toCurrentKind({ kind, variant }: Pick<Finding, "kind" | "variant">): Partial<Finding> {
+  if (kind === "overwritten_by_other") return { kind: "unconditional_write", variant: "unproven" };
+  if (kind !== "unchecked_delete") return {};
+  return { kind: "deleted_by_other", count: 0, variant: variant === "expired" ? "late" : "other", items: ["DEL"] };
+}
 
 const findingSchema = z
   .object({
@@ -29,7 +30,7 @@ const findingSchema = z
   })
   .partial()
   .extend({ kind: z.string(), level: z.literal("harm") })
-  .transform((finding) => ({ ...finding, ...STORED_KINDS[finding.kind] }));
+  .transform((finding) => ({ ...finding, ...toCurrentKind(finding) }));
 const detailsSchema = z.object({
   harm: z.object({
     resource: z.string(),

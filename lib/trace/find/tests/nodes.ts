@@ -60,8 +60,11 @@ export const missesNodes = eachClient((client, facts) => {
   if (nodes.length === 0 || client.isOneServer || attempts.every(isHopeless)) return null;
   const variant = attempts.some(({ outcome }) => outcome === "may_hold") ? "kept" : undefined;
   const count = nodes.length > spare ? attempts.length : 0;
-  // A client that keeps its keys, or asks one server, may lock on fewer nodes by design.
-  const isByDesign = variant !== undefined || nodes.length === facts.join.nodes.length - 1;
+  // A client that keeps its keys may lock on fewer nodes by design. So may one that asks one server and is refused.
+  const hasGivenUp = attempts.some(
+    (each) => hasFailed(each) && [...each.commands.values()].some(({ isDone }) => isDone),
+  );
+  const isByDesign = variant !== undefined || (nodes.length === facts.join.nodes.length - 1 && !hasGivenUp);
   const level = isByDesign ? "guess" : count > 0 ? "harm" : "fault";
   return { nodes, level, variant, count, items: listErrorCodes(nodes, facts) };
 });
@@ -78,7 +81,9 @@ export const missesGrantedNodes = eachClient((client, facts) => {
     const nodes = listMissedNodes(rounds, facts.join, LATE_MS_MAX).filter(wasGranted);
     // A single command without a token may be a part of another round.
     if (nodes.length === 0 || (rounds.length === 1 && rounds[0]?.token.startsWith(INFERRED))) continue;
-    const level = variant === "extension" && nodes.length > countSpare(facts.join) ? "harm" : "fault";
+    const certain = variant === "extension" && nodes.length > countSpare(facts.join) ? "harm" : "fault";
+    // With a value that repeats, the keys on those nodes may be another client's.
+    const level = rounds.some(({ hold }) => hold?.isUnique) ? certain : "guess";
     return { nodes, variant, level, items: listErrorCodes(nodes, facts).filter((code) => !LOGIN_ERROR.test(code)) };
   }
   return null;

@@ -61,3 +61,12 @@ test("the audit log withholds a name that is hidden now, and History shows the k
   expect(listAuditFields({ harm: STORED })).toMatchObject([{ label: "Harm", lines: ["deleted by other"] }]);
   expect(listAuditFields({ harm: { ...STORED, finding: null } })).toMatchObject([{ lines: ["none"] }]);
 });
+
+test.each([
+  [{ kind: "unchecked_delete", variant: "expired", count: 2 }, /After its own TTL had run out/],
+  [{ kind: "unchecked_delete", variant: "overwritten", count: 2 }, /Without holding that key/],
+  [{ kind: "overwritten_by_other" }, /both could work at once/],
+])("a stored harm of the kind %o keeps its cause", (finding, says) => {
+  const warning = read([{ ...STORED, finding: { ...finding, level: "harm" } }]);
+  expect(`${warning?.text} ${warning?.fix}`).toMatch(says);
+});
