@@ -293,7 +293,7 @@ export class KeyModel {
     if (kind === "create") {
       // A script may try the same value twice. Only its first try counts.
       if (use.effects.find((each) => each.kind === kind && each.value === effect.value) !== effect) return;
-      const isFree = this.#isFree(effect, use.at);
+      const isFree = this.#isFree(effect, use);
       if (!this.#byValue.has(value)) this.#byValue.set(value, null);
       this.#refusedIn.delete(use.address);
       if (!isFree) {
@@ -440,7 +440,7 @@ export class KeyModel {
    *   expiry
    * - none: yes if the model has no hold
    */
-  #isFree(effect: Effect, at: number): boolean {
+  #isFree(effect: Effect, { at, serverAt }: KeyUse): boolean {
     const held = this.#findHeld(at);
     if (held?.values.has(effect.value ?? "")) return false;
     const outcome = this.#outcomes.get(effect);
@@ -448,6 +448,9 @@ export class KeyModel {
     // override a hold that has a known connection and is not about to expire.
     const isStillHeld = held?.addresses.size && !this.#isNearExpiry(at) && this.#byValue.has(effect.value ?? "");
     if (outcome === true) return !isStillHeld;
+    // Redis keeps a key through the whole millisecond of its expiry.
+    const { isDeleted = true, until = 0 } = this.latest ?? {};
+    if (!isDeleted && Math.floor(serverAt) === Math.floor(serverAt + until - at)) return false;
     return (
       held === undefined && !(outcome === false && (!this.#isAnchored || this.#isUnsure || this.#isNearExpiry(at)))
     );

@@ -116,6 +116,8 @@ export class OpenHolds {
     const release = hold?.uses.at(-1);
     if (hold?.sender === undefined || release?.doubt !== "unnamed") return undefined;
     if (compareSenders(round, hold.sender) !== "same" || (earlier && earlier.suspect !== release)) return undefined;
+    // On other nodes, it may be the same release, arriving late.
+    if (![...round.commands.keys()].some((node) => release.commands.has(node))) return undefined;
     revokeRelease(hold, earlier);
     return hold;
   }

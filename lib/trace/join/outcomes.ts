@@ -7,7 +7,7 @@ import { listRandomIds } from "../effect/same-holder";
 import { unescapeBytes } from "../parse/calls";
 import { followsRefusingRead, isRevocable, OpenHolds, revokeRelease } from "./open-holds";
 import { findTtlMs, listDone, measureSpreadMs, type Round } from "./rounds";
-import { compareSenders, findFirst } from "./senders";
+import { findFirst } from "./senders";
 import { CLOCK_ERROR_MS, INFERRED, type TimedCommand, type TimedKey } from "./timeline";
 
 /** A client that keeps its keys for this much longer than twice its attempt's duration may be working under them. */
@@ -129,7 +129,7 @@ export function judgeRounds(rounds: readonly JudgedRound[], setup: JudgeSetup): 
   for (const round of rounds) {
     const state = states.get(round.token) as TokenState;
     state.judged += 1;
-    const hold = findHold(round, states, open, setup);
+    const hold = findHold(round, state, open, setup);
     state.hadKey ||= listDone(round).length > 0;
     if (round.kind === "attempt") {
       const begun = judgeAttempt(round, state, setup);
@@ -146,26 +146,17 @@ export function judgeRounds(rounds: readonly JudgedRound[], setup: JudgeSetup): 
 }
 
 /** Decides a round's kind. @returns the hold that it uses, unless it is an attempt or belongs to none */
-function findHold(
-  round: JudgedRound,
-  states: ReadonlyMap<string, TokenState>,
-  open: OpenHolds,
-  setup: JudgeSetup,
-): JoinedHold | undefined {
-  const state = states.get(round.token) as TokenState;
+function findHold(round: JudgedRound, state: TokenState, open: OpenHolds, setup: JudgeSetup): JoinedHold | undefined {
   const { isBlind, isTokenless, script, values } = findFirst(round);
   const done = listDone(round);
   if (isBlind) {
     const replaced = done.flatMap((each) => open.listWith(each.replaced)).at(-1);
     // An idempotency key ends its hold by storing its result.
     const isDocument = (value = ""): boolean => isStructured(unescapeBytes(value));
-    const holder = states.get(replaced?.token ?? "");
-    const next = holder === state ? undefined : holder?.rounds[holder.judged];
-    const isStillUsed = next !== undefined && next.kind !== "attempt" && compareSenders(round, next) === "other";
-    const isResult = replaced !== undefined && !isStillUsed && isDocument(values[0]) && !isDocument(replaced.value);
+    const isResult = replaced !== undefined && isDocument(values[0]) && !isDocument(replaced.value);
     if (isResult) Object.assign(replaced, { isReleased: true, usedAt: round.at });
-    if (isResult || done.length === 0 || !(setup.isLock || replaced?.isUnique || isStillUsed)) return undefined;
-    const continued = isStillUsed && values[0] !== replaced?.value ? undefined : open.findContinued(round, replaced);
+    if (isResult || done.length === 0 || !(setup.isLock || replaced?.isUnique)) return undefined;
+    const continued = open.findContinued(round, replaced);
     round.kind = continued === undefined ? "attempt" : "extension";
     return continued;
   }

@@ -10,7 +10,7 @@ import { withoutGuard } from "./guard-markers";
 import { READING_SCRIPTS, REMOVAL_SCRIPTS } from "./own-commands";
 
 /** What one call (a command or a script) did to one key. */
-export interface KeyUse extends Pick<Call, "address" | "at" | "unit"> {
+export interface KeyUse extends Pick<Call, "address" | "at" | "serverAt" | "unit"> {
   readonly key: string;
   readonly effects: readonly Effect[];
   /** Null for a single command. */
@@ -73,6 +73,7 @@ export function listKeyUses(sent: Call): KeyUse[] {
       key: effect.key,
       address,
       at,
+      serverAt,
       unit,
       effects: [effect],
       script: null,
@@ -109,7 +110,7 @@ export function listKeyUses(sent: Call): KeyUse[] {
   for (const [key, own] of byKey)
     if (!own.some(isWrite) && (hasFailed || own.some(({ kind }) => kind === "invalid")))
       byKey.set(key, [{ key, kind: "invalid" }]);
-  return Array.from(byKey, ([key, effects]) => ({ key, address, at, unit, effects, script }));
+  return Array.from(byKey, ([key, effects]) => ({ key, address, at, serverAt, unit, effects, script }));
 }
 
 /** The SHA-1 by which EVALSHA calls a script. @param printed its text as MONITOR prints it */
@@ -125,13 +126,14 @@ export function shorten(value: string): string {
 }
 
 /** A copy to keep, with short values and no reference to the input. */
-export function copyUse({ key: printed, address, at, unit, effects, script }: KeyUse): KeyUse {
+export function copyUse({ key: printed, address, at, serverAt, unit, effects, script }: KeyUse): KeyUse {
   const key = copyText(printed);
   const keep = (value: string): string => copyText(shorten(value));
   return {
     key,
     address: copyText(address),
     at,
+    serverAt,
     unit,
     effects: effects.map(({ kind, value, ttlMs, ttlConditions, only, unless, field, entries, isSwap }) => ({
       key,

@@ -91,7 +91,14 @@ test("clients in two databases get a guess that names both", async () => {
   expect(text).toMatch(/^job-1 locks this name in database 1, and so does not exclude job-0/);
 });
 
-test("the clean-up of a client that gave up a hold with the same name is no late release", async () => {
-  const score = await checkSeeds(11592, 1);
+test.each([
+  ["the clean-up of a client that gave up a hold with the same name is no late release", 11592],
+  ["a release in vain is no proof against a hold before the latest", 200190],
+  ["a script after a refusing GET may be a clean-up", 201119],
+  ["of two releases from one host, the one that finds no key is the late one", 202972],
+  ["a release that reaches one node late is not two", 207959],
+  ["a name that two clients share does not show which nodes had granted", 205122],
+])("%s", async (_, seed) => {
+  const score = await checkSeeds(seed, 1);
   expect(score.problems).toEqual([]);
 });

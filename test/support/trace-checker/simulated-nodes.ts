@@ -6,6 +6,9 @@ import { KEY, type Program } from "./program";
 
 export const EPOCH_MS = 1_800_000_000_000;
 
+/** Redis counts whole milliseconds, and keeps a key through the last one. */
+const toExpiry = (at: number, ttlMs: number): number => Math.floor(at) + ttlMs + 1;
+
 /** What one node gives a trace. Times count from the start of the program. */
 export interface NodeRecord {
   readonly lines: { readonly at: number; readonly text: string }[];
@@ -76,7 +79,7 @@ export class SimulatedNode {
     const write = (ttlMs: number): void => {
       note("overwrote");
       const others = key?.value === value ? key.writers : [];
-      this.#keys.set(database, { value, until: at + ttlMs, writers: by === null ? [] : [...others, by] });
+      this.#keys.set(database, { value, until: toExpiry(at, ttlMs), writers: by === null ? [] : [...others, by] });
     };
     switch (name.toUpperCase()) {
       case "GET":
@@ -87,7 +90,7 @@ export class SimulatedNode {
         if (key === undefined) write(Number.POSITIVE_INFINITY);
         return Number(key === undefined);
       case "PEXPIRE":
-        if (key !== undefined) key.until = at + Number(value);
+        if (key !== undefined) key.until = toExpiry(at, Number(value));
         return Number(key !== undefined);
       case "DEL":
         note("deleted");

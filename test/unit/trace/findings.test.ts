@@ -5,6 +5,8 @@ import { describe, expect, test } from "vitest";
 import { concealFinding, wordFinding } from "@/lib/trace";
 import { RULES } from "@/lib/trace/find/rules";
 import { KEY, playTrace, type Setup, type Stage } from "../../support/locks/scripted-trace";
+import { traceLines } from "../../support/locks/trace-lines";
+import { SimulatedNode } from "../../support/trace-checker/simulated-nodes";
 
 const ALL = "abcde";
 const ONE = { nodes: "a" };
@@ -758,17 +760,6 @@ test("no two sentences of an answer disagree on who held the lock", () => {
   fc.assert(property, { numRuns: 400 });
 });
 
-test("a document that replaces a key is no stored result if its holder still releases", () => {
-  const { text } = playTrace(ONE, ({ client, wait }) => {
-    client(11).acquire(ALL, A);
-    wait(100);
-    client(12).overwrite(ALL, '{"owner":"B"}');
-    wait(100);
-    client(11).release(ALL, A);
-  });
-  expect(text).toMatch(/^10.0.0.12 wrote over the keys of 10.0.0.11/);
-});
-
 test("a DEL on one node does not release a hold from before the trace on three", () => {
   const { text } = playTrace({ before: onAll(A, "abc") }, ({ client, wait }) => {
     wait(200);
@@ -787,4 +778,25 @@ test("a client that gives up the one node of five that it reaches can never acqu
     }),
   );
   expect(findings[0]?.level).toBe("harm");
+});
+
+test.each([
+  [0.4, "10.0.0.13"],
+  [1.1, "10.0.0.12"],
+])("an attempt %f ms after an expiry is refused only in the same millisecond", (lateMs, second) => {
+  const lines = [
+    [0.2, "10.0.0.11:1", `"SET" "${KEY}" "${A}" "NX" "PX" "700"`],
+    [700.2 + lateMs, "10.0.0.12:1", `"SET" "${KEY}" "${B}" "NX" "PX" "700"`],
+    [750, "10.0.0.13:1", `"SET" "${KEY}" "${token(3)}" "NX" "PX" "700"`],
+    [1300, "10.0.0.11:1", `"EVALSHA" "release" "1" "${KEY}" "${A}"`],
+    [1300, "lua", `"get" "${KEY}"`],
+  ] as const;
+  const printed = lines.map(([at, sender, words]) => ({
+    at,
+    text: `+${(1.8e9 + at / 1000).toFixed(6)} [0 ${sender}] ${words}`,
+  }));
+  const none = new SimulatedNode().read(0);
+  const period = { from: -200, until: 3000, epochMs: 1.8e12 };
+  const { text } = traceLines(KEY, [{ node: "a", lines: printed, before: none, after: none }], period);
+  expect(text).toContain(`Meanwhile, ${second} had the lock`);
 });
