@@ -74,6 +74,13 @@ function judgeOverlap(first: JoinedHold, second: JoinedHold, from: number): Over
   if (expiredAt <= from) return ifUsed("expired");
   const nodes = new Set([...first.keys, ...second.keys].map(({ node }) => node));
   if (first.token === second.token && use === undefined) return null;
+  // The join lacks the commands without a token in other databases, so such a deletion may have been its release.
+  if (
+    use === undefined &&
+    lostTo === undefined &&
+    first.keys.some(({ isDeleted, until }) => isDeleted && until <= from)
+  )
+    return null;
   if (listLostNodes({ first, second }).length > 0)
     return nodes.size > 1 ? { first, second, cause: "lost", isProven: isUsed || use === undefined } : ifUsed("lost");
   // Two applications may use one name, each on its own servers.
@@ -99,6 +106,9 @@ export function findDeletions(rounds: readonly JudgedRound[], holds: readonly Jo
     const isLate = round.hold?.lapse !== undefined && isProof(round);
     const variant = isLate || isSuspect ? "late" : round.kind === "clean_up" ? "refused" : "other";
     const isOther = hold.sender === undefined || compareSenders(round, hold.sender) === "other";
+    // Of the keys from before the trace with one constant value, a few may be the deleter's own.
+    if (!Number.isFinite(hold.from) && !hold.isUnique && 2 * round.commands.size < hold.keys.length)
+      return { round, hold, level: "guess", variant };
     if (isProof(use) || (isLate && isOther))
       return { round, hold, level: hold.outcome === "unknown" ? "fault" : "harm", variant };
     if (variant === "refused" && isOther && hold.sender !== undefined) return { round, hold, level: "fault", variant };

@@ -98,6 +98,8 @@ test.each([
   ["of two releases from one host, the one that finds no key is the late one", 202972],
   ["a release that reaches one node late is not two", 207959],
   ["a name that two clients share does not show which nodes had granted", 205122],
+  ["a plain DEL in another database is no lost key", 202780],
+  ["keys from before the trace with a constant value may have two holders", 200038],
 ])("%s", async (_, seed) => {
   const score = await checkSeeds(seed, 1);
   expect(score.problems).toEqual([]);

@@ -39,7 +39,7 @@ export class SimulatedNode {
 
   read(now: number): KeyReading {
     const key = this.#find(0, now);
-    const remainingMs = key && Number.isFinite(key.until) ? Math.round(key.until - now) : null;
+    const remainingMs = key && Number.isFinite(key.until) ? key.until - 1 - Math.floor(now) : null;
     return { resource: KEY, type: key ? "string" : "none", value: key?.value ?? null, remainingMs, elements: null };
   }
 
