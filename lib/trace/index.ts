@@ -1,6 +1,6 @@
 // lib/trace: from the commands that MONITOR prints to a finding. See README.md.
 
-export { listOmissions, toAnswer } from "./answer/answer";
+export { toAnswer } from "./answer/answer";
 export { disproves, listConclusions, type TracedConclusion } from "./answer/conclusions";
 export { toTimeline } from "./answer/lanes";
 export { listClients } from "./answer/rows";

@@ -32,7 +32,16 @@ interface Change<Entry> {
 
 /** For example: `{ step: "exits with 69", affects: ({ code }) => code === 75, now: (call) => ({ ...call, code: 69 }) }` */
 export const CHANGES: { [Name in keyof Entries]: Change<Entries[Name]>[] } = {
-  commands: [],
+  commands: [
+    {
+      step: "Read the trace's `answer`",
+      affects: ({ line, fields }) => line.startsWith("trace ") && fields?.includes("/joined") === true,
+      now: (call) => ({
+        ...call,
+        fields: call.fields?.filter((field) => !/^(\/joined\/(findings|notes)|\/notes)\b/.test(field)),
+      }),
+    },
+  ],
   settings: [
     {
       step: "use the restart guard's mode `auto`",
@@ -46,5 +55,12 @@ export const CHANGES: { [Name in keyof Entries]: Change<Entries[Name]>[] } = {
   "serve-flags": [],
   exports: [],
   metrics: [],
-  openapi: [],
+  openapi: [
+    {
+      step: "Read the trace's `answer`",
+      affects: (line) =>
+        / \.joined (properties \.|required=)(findings|notes)\b/.test(line) ||
+        /^ \/locks\/\{id\}\/trace .* \.data (properties \.|required=)notes\b/.test(line),
+    },
+  ],
 };

@@ -2,6 +2,7 @@ import { usePathname, useRouter } from "next/navigation";
 import { type ReactNode, useEffect, useState } from "react";
 import {
   type CommandList,
+  countTracedNodes,
   describeEmptyTrace,
   describeHolderSearch,
   describeNodeCommands,
@@ -123,7 +124,7 @@ function TracedCommands({ trace, startedAt, children }: CommandsProps): ReactNod
   const details = trace.answer?.details ?? [];
   const nodeCount = joined?.nodes.length ?? 1;
   const hasTable = joined !== undefined && joined.clients.length > 0;
-  const isFolded = hasTable && joined.nodes.filter(({ traced }) => traced !== "no").length > 1;
+  const isFolded = countTracedNodes(trace) > 1;
   const ofNode = (
     <>
       {commands.length > 0 && <CommandTable list={trace} startedAt={startedAt} isOneOfSeveral={nodeCount > 1} />}
@@ -140,7 +141,10 @@ function TracedCommands({ trace, startedAt, children }: CommandsProps): ReactNod
       )}
       {!isFolded && ofNode}
       {isFolded && commands.length > 0 && (
-        <Folded label={describeNodeCommands(trace.server ?? trace.node)} startsOpen={hasInvalidCommands(trace)}>
+        <Folded
+          label={describeNodeCommands(trace.server ?? trace.node)}
+          startsOpen={!hasTable || hasInvalidCommands(trace)}
+        >
           {ofNode}
         </Folded>
       )}
@@ -221,7 +225,7 @@ export function LastTrace({ trace }: { readonly trace: NonNullable<LockDetail["t
   const period = node ? describeTracedNodes({ node, durationMs, joined }) : `Traced for ${formatDuration(durationMs)}.`;
   return (
     <>
-      <Answer of={readTraceAnswer({ answer })}>
+      <Answer of={answer ?? { findings: [], summary: null, warnings: [], details: [] }}>
         <p className="text-[13px] text-mute">
           <NodeText>{period}</NodeText> Ended <TimeAgo at={at} />
           {answer === undefined && hasWaiterCount(trace) && `: ${describeRefused(waiters)}`}.

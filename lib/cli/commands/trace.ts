@@ -1,5 +1,6 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import {
+  countTracedNodes,
   describeEmptyTrace,
   describeNodeCommands,
   describeOneNodeTrace,
@@ -205,9 +206,10 @@ function describeFinding({ holder, verdict }: LockDetail): string {
 }
 
 function printTrace(trace: Trace, printer: TracePrinter, isVerbose: boolean, output: Arguments["output"]): void {
+  if (countTracedNodes(trace) > 1 && trace.commands.length > 0)
+    output.print(plain(`${describeNodeCommands(nameServer(trace))}:`));
   // An older console's answer has no commands.
   if (Object.hasOwn(trace, "commands")) printer.finish(trace);
-  else output.print("This console is too old to list commands. Upgrade it, or connect directly with --nodes.");
   const answer = readTraceAnswer(trace);
   const similar = (trace.otherTraffic?.similarKeys ?? []).map((name) => `  ${formatName(name)}`);
   const roles = answer.summary === null && !isVerbose ? [] : formatRoles(trace);

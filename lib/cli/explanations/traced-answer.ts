@@ -61,7 +61,7 @@ export async function explainWithTrace(
   const isVerbose = values.verbose === true;
   const answer = readTraceAnswer(trace);
   const { level = "remark" } = answer.findings[0] ?? {};
-  const { clients = [], notes: tableNotes = [] } = trace.joined ?? {};
+  const { clients = [] } = trace.joined ?? {};
   // The reading describes one moment, which says little about a lock that changes hands.
   const rows = clients.flatMap((client) => client.rows);
   const acquires = rows.reduce((sum, { kind, quorums }) => sum + (kind === "attempt" ? quorums : 0), 0);
@@ -69,7 +69,6 @@ export async function explainWithTrace(
   // A lock with an issue of its own still needs its advice, unless the trace has found the harm.
   const leads = level === "harm" || ((level !== "remark" || isInUse) && lock.diagnosis.headline === null);
   const hasTable = clients.length > 0 && (leads || isVerbose);
-  const warnings = answer.warnings.filter((note) => hasTable || clients.length > 0 || !tableNotes.includes(note));
   const errors = await formatRising(listOtherRising(trace), session);
   const print = (lines: readonly string[]): void => lines.map(plain).forEach(output.print);
   return {
@@ -92,7 +91,7 @@ export async function explainWithTrace(
         print([
           `If a client is refused all the same, list the keys that it asks for: ${session.formatCommand(["trace"])}`,
         ]);
-      for (const note of [...warnings, ...(isVerbose ? answer.details : [])]) output.note(plain(note));
+      for (const note of [...answer.warnings, ...(isVerbose ? answer.details : [])]) output.note(plain(note));
     },
   };
 }

@@ -34,12 +34,9 @@ export function toAnswer(facts: TraceFacts, found: readonly Finding[], warnings:
 }
 
 /** What the table leaves out. */
-export function listOmissions({ join, node }: TraceFacts, found: readonly Finding[]): string[] {
+function listOmissions({ join }: TraceFacts, found: readonly Finding[]): string[] {
   const listed = found.flatMap(({ kind, databases = [] }) => (kind.startsWith("databases") ? databases : []));
   return [
-    join.clients.length === 0 &&
-      join.nodes.filter(({ period }) => period !== null).length > 1 &&
-      `No attempt was recognized on any traced node. Other commands are listed only for node ${node}.`,
     ...Array.from(
       join.otherDatabases,
       ([database, { length: count }]) =>

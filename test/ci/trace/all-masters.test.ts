@@ -10,6 +10,7 @@ import {
   type RunningTraceRows,
   resourceIdOf,
   type Trace,
+  type TraceAnswer,
   traceSchema,
 } from "@/lib/contract";
 import { callApi, dataOf } from "../../support/console/api";
@@ -35,16 +36,21 @@ async function trace(work: () => Promise<unknown>, body: object = { allNodes: "i
   await work();
   await sleep(EDGE_MS);
   await callApi("trace/running", { method: "DELETE" });
-  const result = (await answer) as Trace & { joined: JoinedTrace };
+  const result = (await answer) as Trace & { joined: JoinedTrace; answer: TraceAnswer };
   const rows = result.joined.clients.flatMap(({ label, rows }) =>
     rows.map((row) => [label, row.label, ...row.nodes.map(describeJoinedCell)].join(" ")),
   );
-  const findings = result.joined.findings.map(({ text }) => text).join("\n");
+  const stated = result.answer.findings.filter(({ level }) => level !== "remark");
+  const findings = stated.map(({ text }) => text).join("\n");
   return {
     ...result,
     rows,
     findings,
-    said: [findings, ...result.notes, ...result.conclusions.map(({ text }) => text)].join("\n"),
+    said: [
+      ...result.answer.findings.map(({ text, fix }) => `${text} ${fix}`),
+      ...result.answer.warnings,
+      ...result.answer.details,
+    ].join("\n"),
   };
 }
 
@@ -115,18 +121,16 @@ test("a service with another database on three nodes is shown, and that both kep
 test("another application's database gets only a count", async () => {
   const other = await connect(12);
   await other.send(ALL, "SELECT", 2);
-  const { joined } = await trace(() => other.acquire(ALL, randomUUID()));
-  expect(joined).toMatchObject({
-    clients: [],
-    notes: [expect.stringContaining("No attempt was recognized"), expect.stringContaining("Database 2 got 5 commands")],
-  });
+  const { joined, answer } = await trace(() => other.acquire(ALL, randomUUID()));
+  expect(joined.clients).toEqual([]);
+  expect(answer).toMatchObject({ findings: [], warnings: [expect.stringContaining("Database 2 got 5 commands")] });
 });
 
-test("a trace without a table names the node whose commands it lists", async () => {
+test("a trace without a table lists the commands of one node", async () => {
   const reader = await connect(12);
-  const { joined, node, commands } = await trace(() => reader.send(ALL, "GET", key()));
+  const { joined, commands } = await trace(() => reader.send(ALL, "GET", key()));
   expect(commands).toMatchObject([{ command: "GET" }]);
-  expect(joined).toMatchObject({ clients: [], notes: [expect.stringContaining(`listed only for node ${node}.`)] });
+  expect(joined.clients).toEqual([]);
 });
 
 test("an attempt's commands are listed in the order of the nodes", async () => {
@@ -252,7 +256,7 @@ test("three healthy workers take turns, without a finding, also while a node sto
   expect(failing.findings).toBe("");
   expect(failing.joined.nodes.map(({ traced }) => traced).slice(3)).toEqual(["partly", "no"]);
   expect(failing.rows[0]).toBe("127.0.0.11 2 attempts 1 1 1 - -");
-  expect(failing.joined.notes.join()).toMatch(/Node d was traced only in part.*Node e was not traced: NOPERM/);
+  expect(failing.answer.warnings.join()).toMatch(/Node d was traced only in part.*Node e was not traced: NOPERM/);
   const readScope = async () => (await callApi("trace")).json();
   await expect.poll(readScope).toMatchObject({ data: { nodes: [...ALL], downNodes: ["d"] } });
 });
@@ -272,7 +276,7 @@ test("a released request traces one node, and so does the default if a node's bu
   await setLimit("0 0 0");
   onTestFinished(() => setLimit("32mb 8mb 60").then(() => undefined));
   const careful = await trace(() => holder.extend(ALL, token), undefined, "a");
-  expect(careful.joined.notes.join()).toContain("only one node, because on node c, the server does not limit");
+  expect(careful.answer.warnings.join()).toContain("only one node, because on node c, the server does not limit");
   const forced = await trace(() => holder.extend(ALL, token), { allNodes: "always" });
   expect(forced.rows).toEqual(["127.0.0.11 1 extension 1 1 1 1 1"]);
   expect(JSON.stringify(await api.recorded())).not.toContain("127.0.0.11");

@@ -95,7 +95,7 @@ describe.each(Array.from({ length: IS_SOAK ? 40 : 1 }, (_, index) => index + 1))
     expect(new Set(trace.commands.flatMap(({ conclusion }) => conclusion ?? [])), text).toEqual(
       new Set(trace.conclusions.map(({ kind }) => kind)),
     );
-    if (program.mistake) expect(JSON.stringify([trace.conclusions, trace.notes])).not.toContain("raise its TTL");
+    if (program.mistake) expect(JSON.stringify([trace.conclusions, trace.answer])).not.toContain("raise its TTL");
     if (program.mistake === "mismatched_release")
       expect(trace.clients.find(({ name }) => name === "client-a")?.role).not.toBe("waiter");
     const { data } = await (await callApi(pathOf(program.key))).json();
@@ -110,10 +110,10 @@ describe.each(Array.from({ length: IS_SOAK ? 40 : 1 }, (_, index) => index + 1))
 });
 
 test.each(["a check, then a write without NX", "two workers that delete each other's holds"])(
-  "on one host without names, %s gets one note about pools",
+  "on one host without names, %s gets one finding about pools",
   async (name) => {
     const { trace } = await play(writePrograms(1, false)[name] as Program, { isNamed: false });
-    expect(trace.notes.filter((note) => note.includes("pool would look the same"))).toHaveLength(1);
+    expect(trace.answer?.findings.filter(({ fix }) => fix.includes("pool would look the same"))).toHaveLength(1);
     expect(JSON.stringify(trace.conclusions)).not.toMatch(/unconditional_write|each other|TTL/);
   },
 );

@@ -63,9 +63,9 @@ if (IS_SOAK)
     await server.client.set(name, token, "PX", 60_000);
     await startConsole();
     const holder = connect();
-    const { notes } = await traceRenewals(name, () => holder.eval(script, 1, name, token, 60_000));
+    const { answer } = await traceRenewals(name, () => holder.eval(script, 1, name, token, 60_000));
     expect((await readLock(name)).holder?.connection?.address).toBe(addressOf(holder));
-    expect(notes.join()).toContain(`ss -tnp 'sport = :${holder.stream.localPort}'`);
+    expect(answer?.details.join()).toContain(`ss -tnp 'sport = :${holder.stream.localPort}'`);
   });
 
 test("two RQ schedulers are a pool or two leaders, and their addresses stay out of the audit log", async () => {
@@ -74,14 +74,14 @@ test("two RQ schedulers are a pool or two leaders, and their addresses stay out 
   const dataDir = await startConsole();
   const schedulers = [connect(), connect()];
   const renew = () => Promise.all(schedulers.map((client) => client.expire(name, 61)));
-  const { notes, conclusions } = await traceRenewals(name, renew);
-  expect(notes.join()).toMatch(/pool of one process.*two leaders.*Compare their PIDs/);
+  const { answer, conclusions } = await traceRenewals(name, renew);
+  expect(answer?.warnings.join()).toMatch(/pool of one process.*two leaders.*Compare their PIDs/);
   expect(conclusions).toEqual([]);
   const audit = JSON.stringify(await recordIn(dataDir));
   expect(audit).toContain("lock.traced");
   const { trace: last } = await readLock(name);
   for (const address of schedulers.map(addressOf)) {
-    expect(notes.join()).toContain(address);
+    expect(answer?.warnings.join()).toContain(address);
     expect(last?.clients).toContainEqual(expect.objectContaining({ address, role: "holder" }));
     expect(audit).not.toContain(address);
   }
@@ -94,7 +94,7 @@ if (IS_SOAK)
     for (const waiter of [1, 2, 3].map(connect)) waiter.blpop("lock-signal:report", seconds).catch(() => null);
     await until(async () => (await server.client.info("clients")).includes("blocked_clients:3"), "the waiters");
     await startConsole();
-    expect((await trace("lock:report", 2000)).notes.join()).toContain("may be waiting");
+    expect(JSON.stringify((await trace("lock:report", 2000)).answer)).toContain("may be waiting");
     expect((await readLock("lock:report")).waiters).toMatchObject({
       count: 3,
       atMost: true,

@@ -51,8 +51,8 @@ test("traces the primary although its replica is listed first", async () => {
 
 test("with only a replica, says that it sees only the successful writes of the primary", async () => {
   const { replica } = await startPair();
-  const { notes } = await (await connectConsole(replica.url))(50);
-  expect(notes).toEqual([expect.stringMatching(/is a replica.*sees only the writes that succeeded/)]);
+  const { answer } = await (await connectConsole(replica.url))(50);
+  expect(answer?.warnings).toEqual([expect.stringMatching(/is a replica.*sees only the writes that succeeded/)]);
 });
 
 test("is incomplete if the server has not delivered its lines when the time is over", async () => {
@@ -61,11 +61,11 @@ test("is incomplete if the server has not delivered its lines when the time is o
   await until(async () => String(await server.client.client("LIST")).includes("flags=O"), "MONITOR to start");
   // Stands for a server that is printing a large value.
   server.pause();
-  const { endedBy, notes } = await result;
+  const { endedBy, answer } = await result;
   // The console would otherwise wait for it when it shuts down.
   server.resume();
   expect(endedBy).toBe("connection_lost");
-  expect(notes[0]).toContain("The trace is incomplete");
+  expect(answer?.warnings[0]).toContain("The trace is incomplete");
 });
 
 test("is incomplete after a write that exceeds the server's buffer", async () => {

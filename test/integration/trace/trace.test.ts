@@ -126,12 +126,12 @@ test("matches a name with every byte, and takes no constant value for a token", 
 
 test("names only the new holder when the lock changes hands", async () => {
   const lock = await new Redlock([connect("first")]).acquire(["job"], 60_000);
-  const { roles, notes } = await traceDuring("job", async () => {
+  const { roles, answer } = await traceDuring("job", async () => {
     await lock.release();
     await connect("second").set("job", TOKEN, "NX");
   });
   expect(roles).toEqual({ first: "other", second: "holder" });
-  expect(notes.join()).toContain("holder changed");
+  expect(answer?.details.join()).toContain("holder changed");
 });
 
 test("a conclusion stays on the lock and on the deleted hold, also in a later process", async () => {
@@ -234,7 +234,7 @@ test("ends after its duration, and does not take silence for a dead holder", asy
   const trace = await dataOf(api.act("job", "trace", { durationMs: 20 }), traceSchema);
   expect(trace).toMatchObject({
     endedBy: "duration",
-    notes: [expect.stringContaining("may still be running"), expect.stringContaining("may be waiting")],
+    answer: { findings: [{ kind: "silent_holder" }, { kind: "no_refusal" }] },
   });
   expect((await api.act("job", "trace", { durationMs: 30_001 })).status).toBe(400);
 });
@@ -259,7 +259,7 @@ test.each([
 ])("gives no all-clear after %s", async (command, note) => {
   const [slow, next] = [connect("slow"), connect("next")];
   const [name = "", ...args] = command.split(" ");
-  const { notes, conclusions } = await traceDuring("job", async () => {
+  const { answer, conclusions } = await traceDuring("job", async () => {
     await slow.set("job", TOKEN, "PX", 60_000, "NX");
     await slow.call(name, ...args);
     await until(async () => !(await admin().exists("job")), "the key to go");
@@ -267,7 +267,8 @@ test.each([
     await slow.pipeline().watch("job").get("job").unwatch().exec();
     await lock.release();
   });
-  expect(notes.join()).toContain(note);
+  expect(answer?.findings.map(({ text }) => text).join()).toContain(note);
+  expect(answer?.summary ?? "").not.toMatch(/No overlap|took turns/);
   expect(conclusions).toEqual([]);
 });
 

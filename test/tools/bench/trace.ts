@@ -84,6 +84,6 @@ async function traceBusyLock(servers: readonly TestServer[], perSecond: number):
     ms: rounded(ms, 0),
     attemptsPerSecond: rounded((1000 * sent) / ms, 0),
     heapGrowthMb: growthsMb.map((mb) => rounded(mb, 0)).join(", "),
-    notes: trace.joined?.notes.at(-1) ?? "",
+    notes: trace.answer?.warnings.at(-1) ?? "",
   };
 }

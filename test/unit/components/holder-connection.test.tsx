@@ -77,7 +77,15 @@ it.each([
     {
       "GET /trace": () => [{ warnings }],
       "POST /locks/job/trace": () => [
-        { node: "a", startedAt: 0, durationMs: 12_000, clients: [], steps: [], commands: [], notes: ["No renewal."] },
+        {
+          node: "a",
+          startedAt: 0,
+          durationMs: 12_000,
+          clients: [],
+          steps: [],
+          commands: [],
+          answer: { findings: [], summary: null, warnings: ["No renewal."], details: [] },
+        },
       ],
     },
   );

@@ -12,7 +12,13 @@ import { until } from "../../support/until";
 
 afterEach(clearBrowser);
 
-const RUN = { node: "a", durationMs: 5000, endedBy: "duration", notes: [] };
+const RUN = { node: "a", durationMs: 5000, endedBy: "duration" };
+const answerOf = (text: string, fix = "") => ({
+  findings: [{ kind: "deleted_by_other", level: "fault", text, fix, clients: [], nodes: [] }],
+  summary: null,
+  warnings: [],
+  details: [],
+});
 const CLIENT = { address: "10.0.0.7:50211", name: "web" };
 
 it("offers a rule only for a refused key that is neither confirmed nor the field of a hash", async () => {
@@ -24,7 +30,7 @@ it("offers a rule only for a refused key that is neither confirmed nor the field
   stubApi({
     "GET /cluster": () => [clusterOf()],
     "GET /trace": () => [{ warnings: [] }],
-    "POST /trace": () => [{ ...RUN, refused }],
+    "POST /trace": () => [{ ...RUN, notes: [], refused }],
   });
   show(<RefusedKeysButton />);
   await userEvent.click(screen.getByRole("button", { name: "Find a blocking key…" }));
@@ -46,7 +52,9 @@ it("stops doubting a refused key once its pattern is marked as locks", async () 
     "GET /cluster": () => [clusterOf()],
     "GET /trace": () => [{ warnings: [] }],
     "GET /rules": () => [{ rules }],
-    "POST /trace": () => [{ ...RUN, refused: [{ ...key, conclusions: [], clients: [{ ...CLIENT, attempts: 9 }] }] }],
+    "POST /trace": () => [
+      { ...RUN, notes: [], refused: [{ ...key, conclusions: [], clients: [{ ...CLIENT, attempts: 9 }] }] },
+    ],
   });
   show(<RefusedKeysButton />);
   await userEvent.click(screen.getByRole("button", { name: "Find a blocking key…" }));
@@ -140,7 +148,7 @@ it("shows commands while the trace runs, and Stop keeps the result", async () =>
   const row = { ...CLIENT, at: 2000, until: 2000, count: 1, command: "DEL", args: ["job"], inner: [] };
   const rows = { ...NO_ROWS, commands: [{ ...row, effect: "deleted" }] };
   const clients = [{ ...CLIENT, role: "other", commands: 1 }];
-  const conclusions = [{ kind: "unchecked_delete", text: "Compare the token.", at: 3000 }];
+  const answer = answerOf("web deleted a key.", "Compare the token.");
   let isStopped = false;
   await startLockTrace({
     "GET /trace/running": () => [{ trace: rows }],
@@ -150,7 +158,7 @@ it("shows commands while the trace runs, and Stop keeps the result", async () =>
     },
     "POST /locks/job/trace": async () => {
       await until(() => isStopped, "Stop");
-      return [{ ...RUN, ...rows, clients, conclusions, endedBy: "cancelled" }];
+      return [{ ...RUN, ...rows, clients, conclusions: [], answer, endedBy: "cancelled" }];
     },
   });
   expect((await screen.findByRole("table", { name: "Commands" })).textContent).toContain("DEL jobdeleted");
@@ -174,7 +182,9 @@ it("a trace that starts on another page opens the lock's page for its result", a
     "GET /cluster": () => [clusterOf()],
     "GET /trace": () => [{ warnings: [] }],
     "GET /locks/job": () => [lock],
-    "POST /locks/job/trace": () => [{ ...RUN, ...NO_ROWS, clients: [], conclusions: [], notes: ["No renewal."] }],
+    "POST /locks/job/trace": () => [
+      { ...RUN, ...NO_ROWS, clients: [], conclusions: [], answer: answerOf("No renewal.") },
+    ],
   });
   const lock = lockDetail(lockView("held", HELD_SPECS, { resource: "job" }));
   show(<TraceButton lock={lock} />);
@@ -195,7 +205,7 @@ it("a trace's result leaves the browser with its page, since it may have values"
   expect(screen.getByRole("tabpanel").textContent).toContain("A trace lists the commands");
 });
 
-it("a lock's page shows its last trace's answer once, without the released sentences", async () => {
+it("a lock's page shows its last trace's answer once, without the conclusions that repeat it", async () => {
   const finding = { kind: "deleted_by_other", level: "harm" as const, clients: [], nodes: [] };
   const findings = [
     { ...finding, text: "web deleted a key.", fix: "Compare the token." },
@@ -204,10 +214,8 @@ it("a lock's page shows its last trace's answer once, without the released sente
   const answer = { findings, summary: null, warnings: ["Node c was not traced."], details: ["The join is inferred."] };
   const joined = {
     nodes: [],
-    findings: [{ kind: "overlap" as const, text: "Released." }],
     summary: "Released.",
     clients: [],
-    notes: ["Released."],
   };
   const conclusions = [
     { kind: "unchecked_delete" as const, text: "Released.", at: 6000 },
@@ -255,7 +263,6 @@ it("a trace of several masters leads with its finding, and unfolds a row to its 
   const commands = [command, script].map((each) => ({ node: "a", command: each }));
   const joined = {
     nodes: ["a", "b", "c"].map((node) => ({ node, traced: node === "c" ? "no" : "throughout" })),
-    findings: [{ kind: "nodes_missed", text: "Node b ran no command of web." }],
     summary: "web was refused 2 times.",
     clients: [
       {
@@ -264,7 +271,6 @@ it("a trace of several masters leads with its finding, and unfolds a row to its 
         rows: [{ ...row, nodes, groups: [{ ...group, commands }] }],
       },
     ],
-    notes: [],
   };
   const sent: unknown[] = [];
   stubApi({
@@ -274,7 +280,17 @@ it("a trace of several masters leads with its finding, and unfolds a row to its 
     "GET /trace/running": () => [{ trace: null }],
     "POST /locks/job/trace": ({ body }) => {
       sent.push(body);
-      return [{ ...RUN, startedAt: 0, clients: [], commands: [], conclusions: [], joined }];
+      return [
+        {
+          ...RUN,
+          startedAt: 0,
+          clients: [],
+          commands: [],
+          conclusions: [],
+          joined,
+          answer: answerOf("Node b ran no command of web."),
+        },
+      ];
     },
   });
   show(<LockSection id="job" resource="job" />);

@@ -3,15 +3,7 @@
 import { isKeepingUp, type JoinedTrace, listRising } from "@/lib/contract";
 import { parseToken } from "@/lib/engine/redis";
 import { findShard, type Master, type NodeCommands } from "@/lib/masters";
-import {
-  type Finding,
-  joinAttempts,
-  listClients,
-  listOmissions,
-  summarize,
-  type TraceFacts,
-  toTimeline,
-} from "@/lib/trace";
+import { type Finding, joinAttempts, listClients, summarize, type TraceFacts, toTimeline } from "@/lib/trace";
 import { unescapeBytes } from "@/lib/trace/effect";
 import type { ClusterServices } from "../context";
 import { type Letters, toCommandList } from "./trace-commands";
@@ -62,15 +54,13 @@ interface TableSetup {
   readonly resource: string;
   readonly showsValues: boolean;
   readonly letters: Letters;
-  /** Why nodes were not traced. */
-  readonly notes: readonly string[];
 }
 
 export function toJoinedTrace(
   { wallClock, masters }: ClusterServices,
   facts: TraceFacts,
   found: readonly Finding[],
-  { resource, showsValues, letters, notes }: TableSetup,
+  { resource, showsValues, letters }: TableSetup,
 ): JoinedTrace {
   const epochOffsetMs = wallClock() - performance.now();
   const toUnixTime = (at: number): number => Math.round(at + epochOffsetMs);
@@ -91,6 +81,5 @@ export function toJoinedTrace(
       },
     }),
     timeline: toTimeline(facts, toUnixTime),
-    notes: [...notes, ...listOmissions(facts, found)],
   };
 }

@@ -82,7 +82,7 @@ export const readRunningTrace = endpoint("GET /trace/running", {
     const facts = { ...joined, node: seen.master.id, totals: null, durationMs: cluster.wallClock() - startedAt };
     const found = listFindings(facts).filter((each) => maySeeFinding(context.caller.person, each));
     const list = toCommandList(key, startedAt, showsValues, letters);
-    const table = toJoinedTrace(cluster, facts, found, { resource, showsValues, letters, notes: [] });
+    const table = toJoinedTrace(cluster, facts, found, { resource, showsValues, letters });
     return { trace: { startedAt, ...list, joined: table, answer: toAnswer(facts, found, []) } };
   },
 });

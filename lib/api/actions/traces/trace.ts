@@ -360,7 +360,7 @@ function describeKey(
   const { resource, facts, found } = key;
   return {
     ...toCommandList({ ...key, conclusions: listConclusions(found) }, startedAt, showsValues, letters),
-    joined: toJoinedTrace(cluster, facts, found, { resource, showsValues, letters, notes: nodeNotes }),
+    joined: toJoinedTrace(cluster, facts, found, { resource, showsValues, letters }),
     answer: toAnswer(facts, found, [...nodeNotes, ...notes]),
   };
 }

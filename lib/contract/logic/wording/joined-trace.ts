@@ -51,9 +51,14 @@ export function listOtherRising(trace: Answered & Pick<Trace, "rising">): Trace[
   return trace.rising?.filter(({ counter }) => !words.has(counter.replace("errorstat_", "")));
 }
 
-/** The answer of a trace. A trace without a name has none for its keys. */
+/** A console before 0.13 sends no answer, which must not read as a trace without findings. */
 export function readTraceAnswer({ answer }: Answered): TraceAnswer {
-  return answer ?? { findings: [], summary: null, warnings: [], details: [] };
+  const warning = "This console is too old to give the trace's findings. Upgrade it, or connect directly with --nodes.";
+  return answer ?? { findings: [], summary: null, warnings: [warning], details: [] };
+}
+
+export function countTracedNodes({ joined }: Pick<Trace, "joined">): number {
+  return joined?.nodes.filter(({ traced }) => traced !== "no").length ?? 1;
 }
 
 export function describeJoinedLegend({ nodes }: Pick<JoinedTrace, "nodes">): string {

@@ -116,7 +116,6 @@ export const joinedTraceSchema = z
       )
       .describe("The clients that wrote the key, or tried to."),
     timeline: timelineSchema.optional().describe("What each client did over time."),
-    notes: z.array(z.string()).describe("What the table leaves out."),
   })
   .meta({ title: "JoinedTrace" })
   .describe("The commands of all traced nodes by client. MONITOR shows no replies, so every effect is inferred.");
