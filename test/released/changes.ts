@@ -60,7 +60,7 @@ export const CHANGES: { [Name in keyof Entries]: Change<Entries[Name]>[] } = {
       step: "Read the trace's `answer`",
       affects: (line) =>
         / \.joined (properties \.|required=)(findings|notes)\b/.test(line) ||
-        /^ \/locks\/\{id\}\/trace .* \.data (properties \.|required=)notes\b/.test(line),
+        /\/locks\/\{id\}\/trace .* \.data (properties \.|required=)notes\b/.test(line),
     },
   ],
 };

@@ -185,7 +185,7 @@ test("failed attempts that leave their keys are named, and so is a holder that l
   expect(overlap.findings).toMatch(/may have held the lock at the same time. The first had lost its key on node c/);
 });
 
-test("a hold that gets its TTL from a second command ends with that TTL", async () => {
+test("a hold that gets its TTL from a second command ends with that TTL, and gives no all-clear", async () => {
   const [first, second] = [await connect(11), await connect(12)];
   const { findings, joined } = await trace(async () => {
     await first.send(ALL, "SETNX", key(), randomUUID());
@@ -193,7 +193,7 @@ test("a hold that gets its TTL from a second command ends with that TTL", async 
     await sleep(500);
     expect(await second.acquire(ALL, randomUUID())).toBe(5);
   });
-  expect(joined.summary).toContain("took turns");
+  expect(joined.summary).toMatch(/had a quorum 2 times. Whether holds overlapped is unknown: 1 hold had no release/);
   expect(findings).toBe("");
 });
 

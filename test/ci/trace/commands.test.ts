@@ -92,6 +92,10 @@ describe.each(Array.from({ length: IS_SOAK ? 40 : 1 }, (_, index) => index + 1))
     expect(sent.length).toBeGreaterThan(1);
     expectSameCommands(trace, sent);
     expect(trace.conclusions[0]?.kind, text).toBe(program.mistake);
+    if (program.finding) {
+      expect(trace.answer?.findings[0], text).toMatchObject(program.finding);
+      expect(trace.joined?.summary).toContain("Whether holds overlapped is unknown");
+    }
     expect(new Set(trace.commands.flatMap(({ conclusion }) => conclusion ?? [])), text).toEqual(
       new Set(trace.conclusions.map(({ kind }) => kind)),
     );

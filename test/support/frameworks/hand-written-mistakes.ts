@@ -1,6 +1,6 @@
 // Generates hand-written locks with a known mistake, and the healthy programs that send similar commands.
 
-import type { Conclusion } from "@/lib/contract";
+import type { Conclusion, LockFinding } from "@/lib/contract";
 import { SeededRandom } from "@/lib/engine/testing";
 import type { Words } from "./traced-recording";
 
@@ -16,6 +16,8 @@ export interface Program {
   readonly steps: readonly (Send | "expiry")[];
   /** The first conclusion; none for a healthy program. */
   readonly mistake?: Conclusion["kind"];
+  /** The first finding, for a mistake whose commands a healthy program can also send. */
+  readonly finding?: Pick<LockFinding, "kind" | "level">;
 }
 
 /** Every value contains one of these, and so does every other key's name and every script. */
@@ -96,11 +98,11 @@ export function writePrograms(seed: number, hasDelex: boolean): Record<string, P
       steps: [acquire("a", x), release("a", y), ["a", "pexpire", key, "1"], "expiry", acquire("b", z)],
     },
     "two workers that delete each other's holds": {
-      mistake: "unchecked_delete",
+      finding: { kind: "deleted_by_other", level: "guess" },
       steps: times(pick(1, 3), () => [...hold("a", "b"), ...hold("b", "a")]),
     },
     "the same, with only one whole hold in the trace": {
-      mistake: "unchecked_delete",
+      finding: { kind: "plain_delete", level: "remark" },
       before: [acquire("a", anyValue())],
       steps: [del("b"), ...hold("b", "a"), acquire("a", anyValue())],
     },
