@@ -41,6 +41,11 @@ export const CHANGES: { [Name in keyof Entries]: Change<Entries[Name]>[] } = {
         fields: call.fields?.filter((field) => !/^(\/joined\/(findings|notes)|\/notes)\b/.test(field)),
       }),
     },
+    {
+      step: "The warning that no attempt was recognized is gone",
+      affects: ({ line }) => line === "trace invoice:1 --duration 1s --yes --json",
+      now: (call) => ({ ...call, fields: call.fields?.filter((field) => field !== "/answer/warnings/*") }),
+    },
   ],
   settings: [
     {

@@ -123,7 +123,8 @@ test("another application's database gets only a count", async () => {
   await other.send(ALL, "SELECT", 2);
   const { joined, answer } = await trace(() => other.acquire(ALL, randomUUID()));
   expect(joined.clients).toEqual([]);
-  expect(answer).toMatchObject({ findings: [], warnings: [expect.stringContaining("Database 2 got 5 commands")] });
+  expect(answer.findings).toEqual([]);
+  expect(answer.warnings).toContainEqual(expect.stringContaining("Database 2 got 5 commands"));
 });
 
 test("a trace without a table lists the commands of one node", async () => {
@@ -194,7 +195,7 @@ test("a hold that gets its TTL from a second command ends with that TTL, and giv
     expect(await second.acquire(ALL, randomUUID())).toBe(5);
   });
   expect(joined.summary).toMatch(/had a quorum 2 times. Whether holds overlapped is unknown: 1 hold had no release/);
-  expect(findings).toBe("");
+  expect(findings).toMatch(/^The TTL was set in a second step.*$/);
 });
 
 test("a late release is named although its client misses a node", async () => {

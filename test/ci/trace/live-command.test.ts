@@ -135,7 +135,9 @@ test("on several masters, the table of clients comes first, and --verbose adds t
       await until(async () => /flags=O/.test(String(await client.client("LIST"))), "MONITOR");
     // The join leaves out the edges of a trace, and a node's trace begins only when the command has read its reply.
     await sleep(1000);
-    await Promise.all(clients.map((client) => client.set(key, SECRET, "EX", 60, "NX")));
+    await Promise.all(
+      clients.map((client) => (key === "lock:read" ? client.get(key) : client.set(key, SECRET, "EX", 60, "NX"))),
+    );
     await sleep(300);
     await Promise.all(traced.map((client) => client.call("CLIENT", "KILL", "TYPE", "pubsub")));
     return finished;
@@ -150,6 +152,7 @@ test("on several masters, the table of clients comes first, and --verbose adds t
   expect(verbose.out).toMatch(/ b .* SET session:table <A, 16 bytes> EX 60 NX +granted here/);
   expect(verbose.out).toMatch(/^All commands on node \w:$/m);
   expect(verbose.out + verbose.err).not.toContain(SECRET);
+  expect((await traceAll("lock:read")).out).toMatch(/^All commands on node \w:\n.*\n.* GET lock:read/);
   const single = await traceAll("lock:single", "--node", "b");
   expect(single.out).toMatch(/SET lock:single .* granted here/);
   expect(single.err).toContain("Traced node: b");

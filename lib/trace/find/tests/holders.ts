@@ -186,8 +186,9 @@ export function hasPlainDelete({ join }: TraceFacts): readonly Found[] {
     .filter((round) => listDone(round).some((each) => each.role === "release" && !each.script && !each.isChecked))
     .filter((round) => !listDone(round).some(({ isByWorkers }) => isByWorkers));
   const senders = rounds.map((round) => compareSenders(round, (round.victims?.[0] ?? round.hold)?.sender ?? round));
-  const args = rounds.flatMap((round) => findFirst(round).row?.sent.args ?? []);
-  const count = args.reduce((most, each) => Math.max(most, each.kind === "other_keys" ? each.count : 0), 0);
+  const countOthers = (round: JudgedRound): number =>
+    findFirst(round).row?.sent.args.reduce((sum, each) => sum + (each.kind === "other_keys" ? each.count : 0), 0) ?? 0;
+  const count = rounds.reduce((most, round) => Math.max(most, countOthers(round)), 0);
   const variant = (["other", "unnamed"] as const).find((each) => senders.includes(each));
   return rounds.length === 0 ? [] : [{ variant, count }];
 }
