@@ -1,7 +1,7 @@
 // Set TEST_SERVER to the path of another redis-server or valkey-server to try that one.
 
 import { connect } from "node:net";
-import { Redis } from "ioredis";
+import { AbstractConnector, Redis } from "ioredis";
 import { afterAll, describe, expect, onTestFinished, test, vi } from "vitest";
 import { formatTraceCommands, resourceIdOf, type Trace, traceSchema } from "@/lib/contract";
 import { callApi, dataOf, errorOf } from "../../support/console/api";
@@ -29,11 +29,25 @@ const readStore = (dir: string) => ["db", "db-wal"].map((end) => readDatabaseFil
 const findTrace = async () =>
   /^id=(\d+) .*name=redlock-console .*flags=O.* obl=0 oll=0 /m.exec(String(await admin.client("LIST")))?.[1];
 
+// Protected mode admits only 127.0.0.1. The server listens on that address alone.
+await admin.config("SET", "protected-mode", "no");
+const fromHost = (localAddress: string) => ({
+  Connector: class extends AbstractConnector {
+    constructor() {
+      super(0);
+    }
+    async connect() {
+      this.stream = connect({ host: "127.0.0.1", port: Number(new URL(url).port), localAddress });
+      return this.stream;
+    }
+  },
+});
+
 /** Runs a program during a trace. `sent` has its commands on the key, according to a second MONITOR. */
-async function play({ key, before = [], steps }: Program, { isNamed = true, body = {}, headers = {} } = {}) {
-  const clients = new Map(
-    CONNECTIONS.map((who) => [who, new Redis(url, isNamed ? { connectionName: `client-${who[0]}` } : {})]),
-  );
+async function play({ key, before = [], steps, isProxied }: Program, { isNamed = true, body = {}, headers = {} } = {}) {
+  const toOptions = ([client = ""]: string) =>
+    isProxied ? fromHost(`127.0.0.${11 + "abc".indexOf(client)}`) : isNamed ? { connectionName: `client-${client}` } : {};
+  const clients = new Map(CONNECTIONS.map((who) => [who, new Redis(url, toOptions(who))]));
   onTestFinished(() => {
     for (const client of clients.values()) client.disconnect();
   });

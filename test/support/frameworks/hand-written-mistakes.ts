@@ -10,6 +10,8 @@ export type Send = readonly [connection: (typeof CONNECTIONS)[number], ...comman
 
 export interface Program {
   readonly key: string;
+  /** `a`, `b` and `c` are proxies of one client: each has its own host, and no connection name. */
+  readonly isProxied?: boolean;
   /** Sent before the trace starts. */
   readonly before?: readonly Send[];
   /** At `expiry`, the program waits until the key is gone. */
@@ -110,9 +112,11 @@ export function writePrograms(seed: number, hasDelex: boolean): Record<string, P
       steps: [acquire("a", heartbeat(0)), write("a", heartbeat(1)), write("a2", heartbeat(2)), del("a")],
     },
     "a heartbeat through several proxies": {
+      isProxied: true,
       steps: [acquire("a", heartbeat(0)), write("b", heartbeat(1)), write("c", heartbeat(2)), del("a")],
     },
     "such a heartbeat of an older hold": {
+      isProxied: true,
       before: [acquire("a", heartbeat(0))],
       steps: [write("b", heartbeat(1)), write("c", heartbeat(2)), write("b", heartbeat(3))],
     },
