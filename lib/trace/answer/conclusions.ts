@@ -1,7 +1,7 @@
 // Selects the findings that are stored with the lock, and decides whether a trace disproves an earlier one.
 
 import { CONCLUSION_LABELS, type Conclusion } from "@/lib/contract";
-import { concealFinding, wordFinding } from "../find/find";
+import { concealFinding, selectFindings, wordFinding } from "../find/find";
 import type { Finding, TraceFacts } from "../find/finding";
 import { findDoubt, isComplete, isFollowed } from "./summary";
 
@@ -13,7 +13,8 @@ export interface TracedConclusion extends Pick<Conclusion, "kind" | "text"> {
 /** One for each kind. Viewers read conclusions, so they name no client. A guess needs an expiry that was seen. */
 export function listConclusions(found: readonly Finding[]): TracedConclusion[] {
   const kinds = Object.keys(CONCLUSION_LABELS) as Conclusion["kind"][];
-  const stated = found.filter(
+  // What the answer leaves out follows the findings that explain it.
+  const stated = [...new Set([...selectFindings(found), ...found])].filter(
     ({ kind, level, variant }) => level !== "guess" || kind === "data_key" || variant === "late",
   );
   return [...new Set(stated.map(toConclusionKind))].flatMap((name) => {

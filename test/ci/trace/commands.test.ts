@@ -46,7 +46,11 @@ const fromHost = (localAddress: string) => ({
 /** Runs a program during a trace. `sent` has its commands on the key, according to a second MONITOR. */
 async function play({ key, before = [], steps, isProxied }: Program, { isNamed = true, body = {}, headers = {} } = {}) {
   const toOptions = ([client = ""]: string) =>
-    isProxied ? fromHost(`127.0.0.${11 + "abc".indexOf(client)}`) : isNamed ? { connectionName: `client-${client}` } : {};
+    isProxied
+      ? fromHost(`127.0.0.${11 + "abc".indexOf(client)}`)
+      : isNamed
+        ? { connectionName: `client-${client}` }
+        : {};
   const clients = new Map(CONNECTIONS.map((who) => [who, new Redis(url, toOptions(who))]));
   onTestFinished(() => {
     for (const client of clients.values()) client.disconnect();
