@@ -192,8 +192,8 @@ function isFlush(call: Call): boolean {
   return affectsAllKeys(call) || call.inner.some(affectsAllKeys);
 }
 
-function createUse({ address, at, unit }: Call, key: string, kind: "unknown" | "other"): KeyUse {
-  return { key, address, at, unit, effects: [{ key, kind }], script: null };
+function createUse({ address, at, serverAt, unit }: Call, key: string, kind: "unknown" | "other"): KeyUse {
+  return { key, address, at, serverAt, unit, effects: [{ key, kind }], script: null };
 }
 
 function isAttempt(use: KeyUse): boolean {

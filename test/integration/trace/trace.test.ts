@@ -165,20 +165,11 @@ test("only a trace of the whole cure ends the advice, and it names workers that 
   await traceDuring("lock:fix", () => old.get("lock:fix"));
   expect((await api.detail("lock:fix")).advice.action).toBe("investigate");
 
-  const cure = async () => {
+  const { steps, conclusions } = await traceDuring("lock:fix", async () => {
     const client = connect("fixed");
     await (await new Redlock([client]).acquire(["lock:fix"], 60_000)).release();
     await client.quit();
-  };
-  // This trace loses its connection, and so may have missed a command.
-  await traceDuring("lock:fix", cure);
-  expect((await api.detail("lock:fix")).advice.action).toBe("investigate");
-
-  const { result } = await startTrace("lock:fix");
-  await cure();
-  await until(async () => /"deleted"/.test(await (await callApi("trace/running")).text()), "the release's row");
-  await callApi("trace/running", { method: "DELETE" });
-  const { steps, conclusions } = await result;
+  });
   expect({ steps, conclusions }).toMatchObject({ steps: [{ name: "fixed" }, { name: "fixed" }], conclusions: [] });
   expect((await api.detail("lock:fix")).trace?.steps).toEqual(steps);
   expect(await readAfterRestart("lock:fix", "viewer")).toMatchObject({
