@@ -290,7 +290,7 @@ test("a running trace joins only its first commands and says so, and its result 
   const attempt = () => worker.acquire(ALL, randomUUID());
   const result = await trace(async () => {
     await repeat(400, attempt);
-    await until(async () => /leaves out/.test(`${(await readRunning()).answer?.warnings}`), "the limit");
+    await until(async () => /leave out/.test(`${(await readRunning()).answer?.warnings}`), "the limit");
     const full = await readRunning();
     await repeat(50, attempt);
     expect(countAttempts(full)).toBeLessThanOrEqual(300);
