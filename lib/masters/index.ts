@@ -34,3 +34,4 @@ export type { CallListener } from "./trace/read-calls";
 export type { NodeCommands, TraceAnswer, TracedKey, TraceProgress } from "./trace/trace";
 export type { TracedServer, WatchEnd } from "./trace/traced-server";
 export { describeWriteRefusal } from "./write-refusal";
+export { batchKeys } from "./reading/batch-keys";

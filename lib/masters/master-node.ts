@@ -51,6 +51,7 @@ import type {
 } from "./master";
 import { OwnConnections } from "./own-connections";
 import { ReadServer } from "./read-server";
+import { batchKeys } from "./reading/batch-keys";
 import { FieldReader } from "./reading/field-reader";
 import { IdleTimes } from "./reading/idle-times";
 import { KeyLosses } from "./reading/key-losses";
@@ -474,15 +475,28 @@ export class MasterNode extends VotingNode implements Master {
   }
 
   async readExpiry(resource: string): Promise<number | null> {
-    const found = await this.#findServer(resource);
-    if (typeof found === "string") return null;
+    const shared = this.#cluster === null ? await this.#readExpiriesTogether([resource]) : null;
+    // One forbidden key fails the whole script, and a sharding proxy runs it on the shard of its first key.
+    const needsOwn = shared === null || (shared.size > 1 && shared.get(resource) === NO_KEY);
+    const time = (needsOwn ? await this.#readExpiries([resource]) : shared).get(resource);
+    return time === undefined || time === NO_KEY ? null : time;
+  }
+
+  readonly #readExpiriesTogether = batchKeys((resources) => this.#readExpiries(resources));
+
+  /** @param resources of one server @returns `NO_KEY` for each after an error, and nothing without a reply */
+  async #readExpiries(resources: readonly string[]): Promise<ReadonlyMap<string, number>> {
+    const found = await this.#findServer(resources[0] ?? "");
+    if (typeof found === "string") return new Map();
     const serverId = await found.server.identify();
     const connection = findSender(found.server.listRoutes(), serverId);
-    if (connection === undefined) return null;
+    if (connection === undefined) return new Map();
     const send = this.#cluster?.followRedirections(connection.send) ?? connection.send;
-    const request = this.#runActionScript(send, READ_EXPIRY, { keys: [keyArgument(resource)], args: [] });
+    const request = this.#runActionScript(send, READ_EXPIRY, { keys: resources.map(keyArgument), args: [] });
     const reply = await whileAnswering(connection, request, this.limits.actionMs);
-    return reply.kind === "answer" && Number(reply.value) >= -1 ? Number(reply.value) : null;
+    if (reply.kind !== "answer" && reply.kind !== "error") return new Map();
+    const times = reply.kind === "answer" && Array.isArray(reply.value) ? reply.value : [];
+    return new Map(resources.map((resource, index) => [resource, Number(times[index] ?? NO_KEY)]));
   }
 
   /**

@@ -24,17 +24,25 @@ local function clockMs(isOptional)
   if time.err then return 0 end
   return time[1] * 1000 + math.floor(time[2] / 1000)
 end
-local function expiresAt(key)
-  if redis.call('PTTL', key) < 0 then return redis.call('PTTL', key) end
+local function readExpiries(keys, first, last, times)
+  local now = clockMs(true)
   for attempt = 1, 5 do
-    local now = clockMs()
-    local remaining = redis.call('PTTL', key)
-    if clockMs() == now or attempt == 5 then return now + remaining end
+    local hasTtl = false
+    for index = first, last do
+      local remaining = redis.call('PTTL', keys[index])
+      hasTtl = hasTtl or remaining >= 0
+      times[index] = remaining < 0 and remaining or now + remaining
+    end
+    if not hasTtl then break end
+    local before = now
+    now = clockMs()
+    if now == before then break end
   end
+  return times
 end
 local function expiresAtOneOf(key, times)
   local EXPIRY_TOLERANCE_MS = 1
-  local actual = expiresAt(key)
+  local actual = readExpiries({ key }, 1, 1, {})[1]
   for time in string.gmatch(times, '[^,]+') do
     if math.abs(actual - tonumber(time)) <= EXPIRY_TOLERANCE_MS then return true end
   end
@@ -58,23 +66,36 @@ local function clockMs(isOptional)
   if time.err then return 0 end
   return time[1] * 1000 + math.floor(time[2] / 1000)
 end
-local function expiresAt(key)
-  if redis.call('PTTL', key) < 0 then return redis.call('PTTL', key) end
+local function readExpiries(keys, first, last, times)
+  local now = clockMs(true)
   for attempt = 1, 5 do
-    local now = clockMs()
-    local remaining = redis.call('PTTL', key)
-    if clockMs() == now or attempt == 5 then return now + remaining end
+    local hasTtl = false
+    for index = first, last do
+      local remaining = redis.call('PTTL', keys[index])
+      hasTtl = hasTtl or remaining >= 0
+      times[index] = remaining < 0 and remaining or now + remaining
+    end
+    if not hasTtl then break end
+    local before = now
+    now = clockMs()
+    if now == before then break end
   end
+  return times
 end
 local function expiresAtOneOf(key, times)
   local EXPIRY_TOLERANCE_MS = 1
-  local actual = expiresAt(key)
+  local actual = readExpiries({ key }, 1, 1, {})[1]
   for time in string.gmatch(times, '[^,]+') do
     if math.abs(actual - tonumber(time)) <= EXPIRY_TOLERANCE_MS then return true end
   end
   return false
 end
-return expiresAt(KEYS[1])`);
+local GROUP_SIZE = 16
+local times = {}
+for first = 1, #KEYS, GROUP_SIZE do
+  readExpiries(KEYS, first, math.min(first + GROUP_SIZE - 1, #KEYS), times)
+end
+return times`);
 
 export const READ_IDLE = script(`
 local call, keys, times = redis.call, KEYS, {}
@@ -298,17 +319,25 @@ local function clockMs(isOptional)
   if time.err then return 0 end
   return time[1] * 1000 + math.floor(time[2] / 1000)
 end
-local function expiresAt(key)
-  if redis.call('PTTL', key) < 0 then return redis.call('PTTL', key) end
+local function readExpiries(keys, first, last, times)
+  local now = clockMs(true)
   for attempt = 1, 5 do
-    local now = clockMs()
-    local remaining = redis.call('PTTL', key)
-    if clockMs() == now or attempt == 5 then return now + remaining end
+    local hasTtl = false
+    for index = first, last do
+      local remaining = redis.call('PTTL', keys[index])
+      hasTtl = hasTtl or remaining >= 0
+      times[index] = remaining < 0 and remaining or now + remaining
+    end
+    if not hasTtl then break end
+    local before = now
+    now = clockMs()
+    if now == before then break end
   end
+  return times
 end
 local function expiresAtOneOf(key, times)
   local EXPIRY_TOLERANCE_MS = 1
-  local actual = expiresAt(key)
+  local actual = readExpiries({ key }, 1, 1, {})[1]
   for time in string.gmatch(times, '[^,]+') do
     if math.abs(actual - tonumber(time)) <= EXPIRY_TOLERANCE_MS then return true end
   end

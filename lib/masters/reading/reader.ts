@@ -21,6 +21,7 @@ import {
   type ScanAnswer,
   type ScanStep,
 } from "../master";
+import { batchKeys } from "./batch-keys";
 import { COLLECTION_SIZE_COMMANDS, KeySizes } from "./key-sizes";
 import { NoAnswer } from "./no-answer";
 import type { NoTouch } from "./no-touch";
@@ -47,6 +48,10 @@ type Request = ReadOptions & Pick<ScanStep, "filter">;
 /** The keys that the script has read. `unmeasured` names the collections among them whose elements it left out. */
 type ScriptAnswer =
   | { readonly kind: "scripted"; readonly readings: KeyReading[]; readonly unmeasured: Set<string> }
+  | Fault;
+
+type BatchAnswer =
+  | { readonly kind: "batch"; readonly byName: ReadonlyMap<string, KeyReading>; readonly roundTripMs: number }
   | Fault;
 
 /** One value of a script's reply; null for false. */
@@ -91,14 +96,25 @@ export class KeyReader {
     this.#leftOutReader = new PlainReader(connection, sizes);
   }
 
-  /** Reads the given keys. A script reads each key at one instant. */
+  /** Reads the given keys, together with those of concurrent callers. A script reads each key at one instant. */
   async read(resources: readonly string[], options: ReadOptions = {}): Promise<ReadAnswer> {
     if (resources.length === 0) return { kind: "readings", readings: [], roundTripMs: 0 };
+    const answer = await (options.isRequested ? this.#readRequested : this.#readOthers)(resources);
+    if (answer.kind !== "batch") return answer;
+    const readings = resources.flatMap((resource) => answer.byName.get(resource) ?? []);
+    return { kind: "readings", readings, roundTripMs: answer.roundTripMs };
+  }
+
+  readonly #readRequested = batchKeys((resources) => this.#readBatch(resources, { isRequested: true }));
+  readonly #readOthers = batchKeys((resources) => this.#readBatch(resources, {}));
+
+  async #readBatch(resources: readonly string[], options: ReadOptions): Promise<BatchAnswer> {
     this.#noTouch.request();
     const sentAt = performance.now();
     const answer = await this.#read(resources, options);
     if (answer.kind !== "readings") return answer;
-    return { ...answer, roundTripMs: wholeMicroseconds(performance.now() - sentAt) };
+    const roundTripMs = wholeMicroseconds(performance.now() - sentAt);
+    return { kind: "batch", byName: new Map(answer.readings.map((each) => [each.resource, each])), roundTripMs };
   }
 
   /**

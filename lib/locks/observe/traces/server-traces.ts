@@ -101,7 +101,8 @@ export class ServerTraces {
     if (keys === undefined) return false;
     // The trace shows a script when the next command marks its end.
     const master = this.#masters.find(({ id }) => id === node);
-    await Promise.all([master?.readExpiry?.(resource), master?.readExpiry?.(resource)]);
+    await master?.readExpiry?.(resource);
+    void master?.readExpiry?.(resource);
     while (keys.readUntil < now && clock.now() - now < CATCH_UP_MS_MAX) await sleep(clock, CATCH_UP_STEP_MS);
     // The node may read another server by now.
     this.update();
