@@ -1,5 +1,6 @@
 // lib/masters: the console's view of a node: reading keys, following changes and releasing other clients' locks.
 
+export { batchKeys } from "./batching";
 export { checkTracking } from "./check-abilities";
 export { type ClientAccess, type ClientCapability, INDEX_ENTRIES_MAX } from "./client-access";
 export { findShard } from "./cluster/find-shard";
@@ -34,4 +35,3 @@ export type { CallListener } from "./trace/read-calls";
 export type { NodeCommands, TraceAnswer, TracedKey, TraceProgress } from "./trace/trace";
 export type { TracedServer, WatchEnd } from "./trace/traced-server";
 export { describeWriteRefusal } from "./write-refusal";
-export { batchKeys } from "./reading/batch-keys";

@@ -22,6 +22,7 @@ import {
   withinLimit,
 } from "@/lib/engine/redis/node-api";
 import type { ReleaseRecipe } from "@/lib/masters/layouts";
+import { batchKeys, sendTogether } from "./batching";
 import { changeKey, findSender } from "./change-key";
 import { ClientAccess } from "./client-access";
 import { ClusterIds } from "./cluster/cluster-ids";
@@ -51,7 +52,6 @@ import type {
 } from "./master";
 import { OwnConnections } from "./own-connections";
 import { ReadServer } from "./read-server";
-import { batchKeys } from "./reading/batch-keys";
 import { FieldReader } from "./reading/field-reader";
 import { IdleTimes } from "./reading/idle-times";
 import { KeyLosses } from "./reading/key-losses";
@@ -528,7 +528,10 @@ export class MasterNode extends VotingNode implements Master {
         };
         // A redirect leads to a server on which the key was not checked, which is safe only if the script identifies it.
         const send = (isUntouched === undefined && this.#cluster?.followRedirections(sendHere)) || sendHere;
-        return whileAnswering(connection, this.#runActionScript(send, script, input), this.limits.actionMs);
+        const run = (): Promise<Reply> => this.#runActionScript(send, script, input);
+        // A key that only the watch identifies is changed at once after its check.
+        const request = isUntouched === undefined ? sendTogether(connection, run) : run();
+        return whileAnswering(connection, request, this.limits.actionMs);
       },
     });
     return readChange(reply.kind === "no_route" ? { kind: "not_sent", reason: server.describeMissingRoute() } : reply);

@@ -12,6 +12,7 @@ import {
   withinLimit,
 } from "@/lib/engine/redis/node-api";
 import type { Bytes, KeySample } from "@/lib/masters/layouts";
+import { batchKeys } from "../batching";
 import { READ, READ_TTLS } from "../lua/scripts.generated";
 import {
   ELEMENTS_MAX,
@@ -21,7 +22,6 @@ import {
   type ScanAnswer,
   type ScanStep,
 } from "../master";
-import { batchKeys } from "./batch-keys";
 import { COLLECTION_SIZE_COMMANDS, KeySizes } from "./key-sizes";
 import { NoAnswer } from "./no-answer";
 import type { NoTouch } from "./no-touch";

@@ -32,8 +32,8 @@ import { revokeAnswerSchema, revokeHold } from "./revoke";
 
 // One action on a list of locks, each by the token that the operator saw. A refusal of one lock does not stop the others.
 
-/** Locks that are changed at the same time, and so share their readings. More would delay the nodes' other clients. */
-const PARALLEL_MAX = 32;
+/** Locks that are changed at the same time, and so share their readings. More would make those older. */
+const PARALLEL_MAX = 16;
 
 /** Room for `BULK_ITEMS_MAX` locks with the longest names, and for `HOLDER_ITEMS_MAX` with names of 100 bytes. */
 const BYTES_MAX = 2 * 1024 * 1024;

@@ -148,7 +148,7 @@ export async function readExpiries(
 /** Only a preview reads the key on the other servers behind a node, so that none of them can delay a change. */
 async function readDetail({ cluster, caller }: ActionContext, request: RemovalRequest): Promise<LockDetail> {
   const { lookup } = cluster.inventory;
-  const detail = await lookup.detail(request.resource, undefined, undefined, caller.person);
+  const detail = await lookup.detail(request.resource, undefined, undefined, caller.person, undefined, false);
   return request.dryRun && detail.servers ? { ...detail, servers: await lookup.readServers(detail, true) } : detail;
 }
 

@@ -27,13 +27,13 @@ export interface DetailSources extends Pick<Sources, "masters" | "layouts"> {
   readonly ownedByConsole: (resource: string) => LockDetail["ownedByConsole"];
 }
 
-/** A lock with everything its own page shows. Reads its waiters from the nodes. */
+/** A lock with everything its own page shows. Reads its waiters from the nodes, unless `earlyWaiters` is null. */
 export async function detailOf(
   assessed: AssessedLock,
   holds: readonly HoldRecord[],
   context: ViewContext,
   { masters, layouts, ownedByConsole }: DetailSources,
-  earlyWaiters?: EarlyWaiters,
+  earlyWaiters?: EarlyWaiters | null,
 ): Promise<LockDetail> {
   const { resource, verdict, hold, nodes } = assessed.facts;
   const { usual, length } = hold;

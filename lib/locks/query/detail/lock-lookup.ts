@@ -102,6 +102,7 @@ export class LockLookup {
    * @param shownTo whose permissions decide whether holder names and addresses are shown. A CLI command passes this
    * without `reader`, so that no key is concealed: its user has the nodes' passwords.
    * @param asker if set, similar names, other databases and replicas are also read, with this person's permissions
+   * @param readsWaiters otherwise they are unknown
    */
   async detail(
     resource: string,
@@ -109,13 +110,17 @@ export class LockLookup {
     stored: Promise<readonly HoldRecord[]> = NO_HOLDS,
     shownTo: Reader | undefined = reader,
     asker?: Pick<Person, "role" | "patterns" | "clusters">,
+    readsWaiters = true,
   ): Promise<LockDetail> {
     const { options, store, clients, tracing, freshness } = this.#setup;
     freshness.noteRequest();
     // A poll visits every listed lock, so one for each lock of a bulk action would take quadratic time.
     const mustPoll = options.isCliCommand && !this.hasPolledAll;
     const wantsNamesakes = asker !== undefined && (reader === undefined || maySeeKey(reader, resource));
-    const [first] = await Promise.all([this.#readFirst(resource, wantsNamesakes), mustPoll && clients.readIndexes()]);
+    const [first] = await Promise.all([
+      this.#readFirst(resource, wantsNamesakes, readsWaiters),
+      mustPoll && clients.readIndexes(),
+    ]);
     let { states, earlyWaiters } = first;
     const { verdict, layout } = store.inspector.inspect(resource, freshness.context(), states).facts;
     const { fingerprint } = verdict;
@@ -156,7 +161,7 @@ export class LockLookup {
       holds,
       context,
       { reader, shownTo },
-      earlyWaiters,
+      readsWaiters ? earlyWaiters : null,
     );
     return { ...detail, alsoHeld, related, servers };
   }
@@ -205,7 +210,7 @@ export class LockLookup {
     holds: readonly HoldRecord[],
     context: ViewContext,
     { reader, shownTo }: Record<"reader" | "shownTo", Reader | undefined>,
-    earlyWaiters: EarlyWaiters | undefined,
+    earlyWaiters: EarlyWaiters | null | undefined,
   ): Promise<LockDetail> {
     const { options, store, clients, tracing } = this.#setup;
     const { states } = assessed;
@@ -344,23 +349,26 @@ export class LockLookup {
    * on the key, so that a distant node answers them all in one round trip. `detail` later joins those, and repeats any
    * that assumed another holder. The lookups of the holder and of the namesakes are joined through their caches.
    */
-  async #readFirst(resource: string, wantsNamesakes: boolean): Promise<FirstReading> {
+  async #readFirst(resource: string, wantsNamesakes: boolean, readsWaiters: boolean): Promise<FirstReading> {
     const { options, mirror, clients, namesakes } = this.#setup;
     const mirrored = await this.#findMirroredKeys(resource);
     if (mirrored !== null) return { states: mirrored, earlyWaiters: undefined };
     let earlyWaiters: EarlyWaiters | undefined;
+    let hasBegun = false;
     const read = await mirror.readNow([resource], (answer) => {
       const state = answer.get(resource);
-      if (earlyWaiters !== undefined || state?.silent !== null || state.key?.fingerprint == null) return;
+      if (hasBegun || state?.silent !== null || state.key?.fingerprint == null) return;
       const { fingerprint, recognition } = state.key;
       const lock = { resource, layout: recognition, holder: { fingerprint } };
-      earlyWaiters = { lock, waiters: waitersOf(lock, options) };
-      const reachable = options.masters.filter((master) => master.status().state !== "down").map(({ id }) => id);
+      hasBegun = true;
+      if (readsWaiters) earlyWaiters = { lock, waiters: waitersOf(lock, options) };
+      const listReachable = (): string[] =>
+        options.masters.filter((master) => master.status().state !== "down").map(({ id }) => id);
       // A failure is reported to the caller that joins the reading.
       void Promise.allSettled([
-        earlyWaiters.waiters,
+        earlyWaiters?.waiters,
         clients.identify(resource, fingerprint, [state]),
-        wantsNamesakes && namesakes.read(resource, reachable),
+        wantsNamesakes && namesakes.read(resource, listReachable()),
       ]);
     });
     return { states: read.get(resource) ?? [], earlyWaiters };

@@ -61,8 +61,9 @@ export interface EarlyWaiters {
   readonly waiters: Promise<Waiters>;
 }
 
-/** The early reading, if it assumed this lock's layout and holder. */
-export function reuseWaiters(early: EarlyWaiters | undefined, lock: AwaitedLock): Promise<Waiters> | undefined {
+/** The early reading, if it assumed this lock's layout and holder. @param early null if the waiters are not wanted */
+export function reuseWaiters(early: EarlyWaiters | null | undefined, lock: AwaitedLock): Promise<Waiters> | undefined {
+  if (early === null) return Promise.resolve(unknownWaiters("Waiters unknown: they were not read."));
   if (early === undefined) return undefined;
   const { layout, holder } = early.lock;
   return layout?.id === lock.layout?.id && holder?.fingerprint === lock.holder?.fingerprint ? early.waiters : undefined;

@@ -1,3 +1,9 @@
+// Lets concurrent callers, such as the locks of a bulk action, share requests and socket writes.
+
+import type { Connection } from "@/lib/engine/redis/node-api";
+
+const waitingSends = new WeakMap<Connection, (() => void)[]>();
+
 /**
  * Wraps `work` so that the calls of one turn of the event loop share one run, with each key once. The run begins after
  * the last of them and before any I/O, so it is as fresh as a run of its own, and a lone caller does not wait.
@@ -21,7 +27,21 @@ export function batchKeys<Result>(
   };
 }
 
+/** Calls `send` at the end of this turn, in one socket write with the others for this connection. */
+export function sendTogether<Result>(connection: Connection, send: () => Promise<Result>): Promise<Result> {
+  const sends = waitingSends.get(connection) ?? [];
+  if (sends.length === 0) {
+    waitingSends.set(connection, sends);
+    atEndOfTurn(() =>
+      connection.together(() => {
+        for (const each of sends.splice(0)) each();
+      }),
+    );
+  }
+  return new Promise((resolve) => sends.push(() => resolve(send())));
+}
+
 /** Node runs a tick that a microtask has queued only after all other microtasks. */
-export function atEndOfTurn(callback: () => void): void {
+function atEndOfTurn(callback: () => void): void {
   queueMicrotask(() => process.nextTick(callback));
 }
