@@ -57,7 +57,6 @@ async function measure(
   await remove();
   const [{ user, system }, tookMs] = [process.cpuUsage(cpu), performance.now() - startedAt];
   const commandsPerLock = rounded(((await commandsDone(client)) - commands) / locks.size);
-  if (process.env.STATS && call) console.log((await client.info("commandstats")).replace(/,usec.*/g, "").replace(/cmdstat_|calls=|\r/g,"").split("\n").join(" ")); // DBG
   const slow = (await client.call("SLOWLOG", "GET", "128")) as [number, number, number][];
   for (const server of servers)
     if ((await server.client.exists(...locks.keys())) > 0) throw new Error("Some locks are left.");
