@@ -55,6 +55,42 @@ describe("a dead node", () => {
   });
 });
 
+describe("concurrent callers", () => {
+  const names = Array.from({ length: 40 }, (_, index) => `lock:${index}`);
+  const countScripts = async () =>
+    [...(await server.client.info("commandstats")).matchAll(/cmdstat_eval(?:sha)?:calls=(\d+)/g)].reduce(
+      (sum, [, calls]) => sum + Number(calls),
+      0,
+    );
+
+  test("share scripts, and each gets its own key and expiry", async () => {
+    const node = await world.connected(server.url);
+    const time = Date.now() + 600_000;
+    for (const [index, name] of names.entries())
+      await server.client
+        .multi()
+        .set(name, name)
+        .pexpireat(name, time + 10 * index)
+        .exec();
+    const before = await countScripts();
+    const [answers, times] = await Promise.all([
+      Promise.all(names.map((name) => node.read([name], { isRequested: true }))),
+      Promise.all(names.map((name) => node.readExpiry?.(name))),
+    ]);
+    expect(answers).toMatchObject(names.map((name) => ({ readings: [{ resource: name, value: name }] })));
+    expect(times.map((each) => Math.round((Number(each) - time) / 10))).toEqual([...names.keys()]);
+    expect((await countScripts()) - before).toBeLessThan(names.length / 2);
+  });
+
+  test("get their expiry although another's key is forbidden", async () => {
+    await server.client.call("ACL", "SETUSER", "narrow", "on", ">secret", "~lock:*", "+@all");
+    await server.client.mset("lock:a", "1", "other", "1");
+    const node = await world.connected(server.url.replace("//", "//narrow:secret@"));
+    const times = await Promise.all(["lock:a", "other", "lock:gone"].map((name) => node.readExpiry?.(name)));
+    expect(times).toEqual([-1, null, null]);
+  });
+});
+
 describe("reading", () => {
   test("tells type, value and remaining time of every key, in one answer", async () => {
     const { client } = server;
