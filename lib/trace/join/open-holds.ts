@@ -17,6 +17,8 @@ export class OpenHolds {
   #holds: JoinedHold[] = [];
   /** The failed attempts that no clean-up has followed. */
   #failures: JudgedRound[] = [];
+  /** The writes that seemed to continue a hold, and may have begun another. */
+  readonly #rewrites: JudgedRound[] = [];
   readonly #errorMs: number;
 
   constructor(errorMs: number) {
@@ -64,13 +66,13 @@ export class OpenHolds {
     if (reopened !== undefined) return reopened;
     if (earlier !== undefined) {
       // Its keys are gone, so any GET before it may have been a refusal.
-      const mayBeCleanUp = earlier.isBlind && findFirst(round).followsRead;
-      // An attempt that seemed to fail may have counted as a hold for its client.
-      const hasLaterKeys = this.#failures.some(
+      const mayBeCleanUp = mayBeBlind(earlier) && findFirst(round).followsRead;
+      // An attempt that seemed to fail, or to continue another hold, may have counted as a hold for its client.
+      const hasLaterKeys = [...this.#failures, ...this.#rewrites.filter(({ hold }) => hold !== earlier)].some(
         (each) => each.at > earlier.from && listDone(each).length > 0 && compareSenders(round, each) !== "other",
       );
       const mayBePool = earlier.mayBeReleased && listDone(round).length === round.commands.size;
-      if (round.kind === "read" || (round.kind === "release" && (mayBeCleanUp || hasLaterKeys || mayBePool)))
+      if (round.kind === "read" || hasLaterKeys || (round.kind === "release" && (mayBeCleanUp || mayBePool)))
         round.doubt = "unproven";
       return earlier;
     }
@@ -94,6 +96,7 @@ export class OpenHolds {
     const isOwn = senders !== "other" && (holders === "same" || replaced.value === values[0]);
     if (!isOwn && !mayBeProxied) return undefined;
     round.doubt = "unproven";
+    if (this.#rewrites.push(round) > KEPT_MAX) this.#rewrites.shift();
     return replaced;
   }
 
@@ -132,10 +135,17 @@ export class OpenHolds {
 }
 
 /** A client that acquires with GET and SET may have been refused by that GET, and now clean up. */
-export function followsRefusingRead(round: JudgedRound, { isBlind }: JoinedHold): boolean {
+export function followsRefusingRead(round: JudgedRound, hold: JoinedHold): boolean {
   const { followsRead, script } = findFirst(round);
   // Before a DEL that finds a key, the GET may have been the release's own comparison.
-  return round.kind === "release" && isBlind && followsRead && (script !== null || listDone(round).length === 0);
+  return (
+    round.kind === "release" && mayBeBlind(hold) && followsRead && (script !== null || listDone(round).length === 0)
+  );
+}
+
+/** The trace has not seen how an earlier hold began. */
+function mayBeBlind({ isBlind, from }: JoinedHold): boolean {
+  return isBlind || !Number.isFinite(from);
 }
 
 /** Whether a hold's release may turn out to be another process's. Anyone may have deleted a key from before the trace. */

@@ -106,12 +106,22 @@ export function findDeletions(rounds: readonly JudgedRound[], holds: readonly Jo
     const isLate = round.hold?.lapse !== undefined && isProof(round);
     const variant = isLate || isSuspect ? "late" : round.kind === "clean_up" ? "refused" : "other";
     const isOther = hold.sender === undefined || compareSenders(round, hold.sender) === "other";
-    // Of the keys from before the trace with one constant value, a few may be the deleter's own.
-    if (!Number.isFinite(hold.from) && !hold.isUnique && 2 * round.commands.size < hold.keys.length)
-      return { round, hold, level: "guess", variant };
+    if (mayBeOwnKeys(round, hold)) return { round, hold, level: "guess", variant };
     if (isProof(use) || (isLate && isOther))
       return { round, hold, level: hold.outcome === "unknown" ? "fault" : "harm", variant };
     if (variant === "refused" && isOther && hold.sender !== undefined) return { round, hold, level: "fault", variant };
     return use !== undefined || variant !== "other" ? { round, hold, level: "guess", variant } : [];
   });
+}
+
+/** Whether the keys that seem to be another hold's may be the deleter's. */
+function mayBeOwnKeys(round: JudgedRound, { from, isUnique, keys, uses, sender }: JoinedHold): boolean {
+  // Keys from before the trace that have one constant value can have several holders.
+  if (!Number.isFinite(from) && !isUnique && 2 * round.commands.size < keys.length) return true;
+  // The commands of two unnamed processes can be joined into one round.
+  const isOnOwnConnection = listDone(round).some(
+    ({ node, address }) => sender?.commands.get(node)?.address === address,
+  );
+  if (round.doubt === "unnamed" && isOnOwnConnection) return true;
+  return uses.some((use) => use.at < round.at && !isProof(use) && compareSenders(round, use) !== "other");
 }

@@ -100,6 +100,12 @@ test.each([
   ["a name that two clients share does not show which nodes had granted", 205122],
   ["a plain DEL in another database is no lost key", 202780],
   ["keys from before the trace with a constant value may have two holders", 200038],
+  ["a write that seems to continue a hold may have begun one, which is then released", 304544],
+  ["a client that has written a key may have deleted its own", 300371],
+  ["the releases of two unnamed processes are not one deletion", 308592],
+  ["a hold from before the trace may have begun with GET and SET", 303750],
+  ["a write without NX is no failed extension", 304873],
+  ["the TTL of a failed attempt does not extend an old hold", 307052],
 ])("%s", async (_, seed) => {
   const score = await checkSeeds(seed, 1);
   expect(score.problems).toEqual([]);
