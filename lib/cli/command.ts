@@ -72,6 +72,11 @@ export interface Command extends CommandWords {
   readonly actionOption?: string;
   /** It lists locks, so all keys are read first. The others read only the keys that they name. */
   readonly readsAll?: true;
+  /**
+   * It needs a lock's stored holds and actions only in `readLock`, `readLocks` and `readAllKeys`, which then load them.
+   * The others load those of all locks at their start.
+   */
+  readonly defersPast?: true;
   /** @returns the exit code */
   run(given: Arguments, session: Session): Promise<number>;
 }

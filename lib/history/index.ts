@@ -6,7 +6,7 @@ export { importLegacyAuditFile } from "./audit/legacy-audit-file";
 export { followActions } from "./audit/outcome-poller";
 export { type Figures, findDurationBucket, listDurations, selectVisibleFigures } from "./holds/figures";
 export { findHoldsBy, findHoldsNamed } from "./holds/find-holds";
-export { readHoldsOf, readRecentHolds } from "./holds/hold-rows";
+export { listPatterns, listPatternsOf, readHoldsOf, readRecentHolds } from "./holds/hold-rows";
 export { LearnedSync, readLearned } from "./holds/learned";
 export { addPossibleHolders, PossibleHolderWriter } from "./holds/possible-holders";
 export { findGaps, readHolds } from "./holds/read-holds";

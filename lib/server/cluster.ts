@@ -21,7 +21,7 @@ import { type Measuring, startMeasuring } from "./measuring";
 import { OwnStalls } from "./own-stalls";
 import { incidentsOf, inventoryOf, patternsRead } from "./readings";
 import type { OpenRecord } from "./record";
-import { loadStoredPast } from "./stored-past";
+import { createPastLoader, type LoadPast } from "./stored-past";
 import { log } from "./telemetry/log";
 import { Tally } from "./telemetry/tally";
 import type { Tracing } from "./telemetry/tracing";
@@ -39,11 +39,15 @@ export interface ClusterRuntime extends ClusterServices {
   readonly removal: AbortController;
   /** The measurements for the history. Null before the cluster is ready, and for a command. */
   readonly measuring: () => Measuring | null;
+  /** Only with the option `defersPast`. */
+  readonly loadPast?: LoadPast | undefined;
 }
 
 export interface ClusterOptions {
   /** Whether all keys are read for the list. Without it only single locks are read, on request. */
   readonly readsAll?: boolean;
+  /** No stored holds or actions are loaded until `loadPast` is called. */
+  readonly defersPast?: boolean;
   /** Whether nodes and locks are measured for the history. */
   readonly measures?: boolean;
   /** Shown as the holder of the locks that this process acquires. */
@@ -55,7 +59,7 @@ export function openCluster(
   console: ConsoleServices & { readonly tracing: Tracing; readonly clocks: Clocks; readonly scheduler: Scheduler },
   { config, store, audit, rules, storedRules, isClusterRemoved }: OpenRecord,
   embedded: EmbeddedCluster | null,
-  { readsAll = true, measures = true, clientName = CONSOLE_CLIENT_NAME }: ClusterOptions,
+  { readsAll = true, defersPast = false, measures = true, clientName = CONSOLE_CLIENT_NAME }: ClusterOptions,
   holdings: Holdings = new Holdings(),
 ): ClusterRuntime {
   const { clocks } = console;
@@ -133,8 +137,9 @@ export function openCluster(
   const stopping = linkSignals([console.stopping, removal.signal]).signal;
   storedRules.follow(stopping);
   let measuring: Measuring | null = null;
+  const loadPast = createPastLoader({ store, audit }, inventory, clocks);
   const begin = async (): Promise<void> => {
-    await Promise.all([connected(masters, clock), loadStoredPast({ store, audit }, inventory, clocks)]);
+    await Promise.all([connected(masters, clock), defersPast || loadPast()]);
     announceGuard(guard, config);
     if (embedded !== null && guard.isFull) await admitOwnCluster(masters, clock);
     if (readsAll && !stopping.aborted) await inventory.start();
@@ -190,6 +195,7 @@ export function openCluster(
     },
     onAuditFailure: (error) => log("error", "An outcome could not be written to the audit log.", {}, error),
     measuring: () => measuring,
+    loadPast: defersPast ? loadPast : undefined,
   };
 }
 

@@ -20,6 +20,7 @@ const reasonOption = { type: "string", takes: "TEXT", help: "reason, for the aud
 
 export const nodes: Command = {
   isRead: true,
+  defersPast: true,
   summary: "Show the nodes and whether they can grant locks.",
   async run({ output, signal }, session) {
     await Promise.all([probeTracking(session), awaitRefusedWrites(session, signal)]);

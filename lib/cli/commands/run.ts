@@ -15,6 +15,7 @@ const EXTEND_INTERVAL_MS_MAX = 500;
 export const run: Command = {
   takes: "--lock NAME -- COMMAND…",
   needsDirect: "nodes",
+  defersPast: true,
   summary: "Run a program while holding a lock, and stop all its processes when the lock is lost.",
   options: {
     lock: { type: "string", takes: "NAME", help: "name of the lock" },

@@ -25,6 +25,7 @@ import { holderText, nodesText } from "./list";
 
 export const show: Command = {
   isRead: true,
+  defersPast: true,
   takes: "NAME",
   summary: "Show the per-node state of a lock.",
   options: { ...EXACT_OPTION, value: { type: "boolean", help: "also print the key's value; needs an admin" } },

@@ -47,7 +47,7 @@ const NO_MASTERS =
  * @throws UsageError for a missing or unknown cluster
  */
 export async function openDirectSession(
-  command: Pick<Command, "readsAll" | "isRead" | "actionOption">,
+  command: Pick<Command, "readsAll" | "defersPast" | "isRead" | "actionOption">,
   given: Pick<Arguments, "words" | "values" | "output">,
   commandName: string,
 ): Promise<DirectSession> {
@@ -58,6 +58,7 @@ export async function openDirectSession(
     isDatabaseOptional: isRead(command, given.words) || given.values.emergency === true,
     createsNoFile: isOnlyRead(command, given),
     readsAll: command.readsAll === true,
+    defersPast: command.defersPast === true,
     measures: false,
     clientName: `redlock-console ${commandName}`,
   };
@@ -119,12 +120,14 @@ export function sessionOf(context: Runtime, person: Person | null): DirectSessio
       return call(name, sent);
     },
     readCluster: async () => cluster.status(),
-    readLock(resource) {
+    async readLock(resource) {
+      await cluster.loadPast?.([resource]);
       const range = { from: 0, to: Date.now(), limit: TIMELINE_HOLDS_MAX };
       const holds = store.isAvailable ? readHoldsOf(store, resource, range).catch(() => []) : undefined;
       return inventory.lookup.detail(resource, undefined, holds, context.caller.person, context.caller.person);
     },
     async readLocks(resources) {
+      await cluster.loadPast?.(resources);
       const locks = await inventory.lookup.readLocks(resources);
       return [...locks.values()].map((lock) => ({ ...lock, rule: rules.match(lock.resource) }));
     },

@@ -119,7 +119,8 @@ const WATCH_STEP_MS = 500;
 /** Scans all keys, unless that has been done. */
 export async function readAllKeys({ direct }: Session, output: Output, signal: AbortSignal): Promise<void> {
   if (direct === null) return;
-  const { inventory, status } = direct.cluster;
+  const { inventory, status, loadPast } = direct.cluster;
+  await loadPast?.();
   await inventory.start();
   const hasFault = (node: string): boolean => status().nodes.some(({ id, faults }) => id === node && faults.length > 0);
   const until = performance.now() + READ_MS_MAX;

@@ -190,15 +190,36 @@ export async function readHoldsOf(
   return [...within, ...before].filter((row) => row.resource === resource).map(decodeHold);
 }
 
+/** The first patterns of the stored holds, in the order of the index. */
+export async function listPatterns({ database, ownRows }: Store): Promise<string[]> {
+  // One step in the index for each pattern: DISTINCT would read all rows.
+  const first = sql`SELECT min(pattern) FROM ${sql.table("holds")} WHERE ${ownRows("started_at")}`;
+  const { rows } = await sql<{ name: string | null }>`
+    WITH RECURSIVE found(name) AS (
+      ${first} UNION ALL SELECT (${first} AND pattern > found.name) FROM found WHERE found.name IS NOT NULL
+    ) SELECT name FROM found LIMIT ${sql.lit(PATTERNS_READ_MAX)}`.execute(database);
+  return rows.flatMap(({ name }) => name ?? []);
+}
+
+/** The patterns under which the holds of these locks are stored. */
+export async function listPatternsOf({ database, ownRows }: Store, resources: readonly string[]): Promise<string[]> {
+  const holds = database.selectFrom("holds").where(ownRows("started_at"));
+  const rows = await holds.where("resource_hash", "in", resources.map(hashResource)).select("pattern").execute();
+  return [...new Set(rows.map(({ pattern }) => pattern))];
+}
+
 /**
  * The holds that a starting console loads, oldest first: those that were ongoing when the last console stopped, those
  * lost recently, and the latest of each pattern.
+ *
+ * @param patterns reads only the holds that are stored under these
  */
-export async function readRecentHolds({ database, ownRows }: Store): Promise<HoldRecord[]> {
-  const holds = database.selectFrom("holds").where(ownRows("started_at"));
-  const latest = holds.selectAll().orderBy("until", "desc");
-  const [last] = await latest.limit(1).execute();
+export async function readRecentHolds(store: Store, patterns?: readonly string[]): Promise<HoldRecord[]> {
+  const { database, ownRows } = store;
+  const all = database.selectFrom("holds").where(ownRows("started_at")).selectAll().orderBy("until", "desc");
+  const [last] = await all.limit(1).execute();
   if (last === undefined) return [];
+  const latest = patterns === undefined ? all : all.where("pattern", "in", patterns);
   const rows = await latest
     .where("until", ">=", last.until - LASTING_WITHIN_MS)
     .where("details", "not like", '%"endedAt":%')
@@ -206,16 +227,11 @@ export async function readRecentHolds({ database, ownRows }: Store): Promise<Hol
     .execute();
   const lost = latest.where("until", ">=", last.until - LOST_WITHIN_MS).where("details", "like", '%"loss":%');
   rows.push(...(await lost.limit(LASTING_MAX).execute()));
-  // One step in the index for each pattern: DISTINCT would read all rows.
-  const first = sql`SELECT min(pattern) FROM ${sql.table("holds")} WHERE ${ownRows("started_at")}`;
-  const patterns = await sql<{ name: string | null }>`
-    WITH RECURSIVE found(name) AS (
-      ${first} UNION ALL SELECT (${first} AND pattern > found.name) FROM found WHERE found.name IS NOT NULL
-    ) SELECT name FROM found LIMIT ${sql.lit(PATTERNS_READ_MAX)}`.execute(database);
-  const parts = patterns.rows.map(
-    ({ name }) => sql`SELECT * FROM ${latest.where("pattern", "=", name ?? "").limit(HOLDS_PER_PATTERN)} AS part`,
-  );
-  rows.push(...(await sql<Tables["holds"]>`${sql.join(parts, sql` UNION ALL `)}`.execute(database)).rows);
+  const parts = (patterns ?? (await listPatterns(store)))
+    .slice(0, PATTERNS_READ_MAX)
+    .map((name) => sql`SELECT * FROM ${all.where("pattern", "=", name).limit(HOLDS_PER_PATTERN)} AS part`);
+  if (parts.length > 0)
+    rows.push(...(await sql<Tables["holds"]>`${sql.join(parts, sql` UNION ALL `)}`.execute(database)).rows);
   const unique = new Map(rows.map((row) => [`${row.resource_hash} ${row.started_at}`, row]));
   return [...unique.values()].map(decodeHold).sort((a, b) => a.startedAt - b.startedAt);
 }

@@ -3,6 +3,7 @@ import {
   type HoldChanges,
   type HoldRecord,
   type IssuePeriod,
+  type KeyFilter,
   type Learned,
   type PossibleHolder,
   shiftHold,
@@ -18,6 +19,8 @@ import type { Parts } from "./wiring";
 /** What goes to the database and the audit log, and what comes back from them. Times outside lib/locks are Unix times. */
 export class RecordExchange {
   readonly #parts: Parts;
+  /** Until when the restored expectations have counted the holds, in monotonic milliseconds. */
+  #learnedAt: number | undefined;
 
   constructor(parts: Parts) {
     this.#parts = parts;
@@ -88,24 +91,39 @@ export class RecordExchange {
     this.#parts.store.holds.families.add(families);
   }
 
-  /** Continues from stored holds: their ages, expectations and series. @param holds oldest first */
-  restoreHolds(holds: readonly HoldRecord[], learned: Learned | null = null): void {
-    const { options, store, view, assessor } = this.#parts;
-    const { familyRecords, baselines } = store.holds;
-    const { epochOffsetMs } = view;
-    familyRecords.restore(learned ?? {});
-    baselines.expectations.restore(learned?.expectations ?? [], epochOffsetMs);
-    for (const { resource } of holds) familyRecords.open(resource, true);
-    const learnedAt = learned === null ? undefined : learned.at - epochOffsetMs;
-    const monotonic = holds.map((hold) => shiftHold(hold, -epochOffsetMs));
-    for (const resource of store.holds.restore(monotonic, options.clock.now(), learnedAt)) assessor.reassess(resource);
+  /** Learns the families of stored names or patterns, as restoring their holds would. */
+  noteNames(names: readonly string[]): void {
+    for (const name of names) this.#parts.store.holds.families.note(name);
   }
 
-  /** Adds an action of an operator to the holds of its locks. @param isStored it was done before the start; call `restoreHolds` first */
-  noteAction(entry: AuditEntry, isStored: boolean = false): void {
+  /** Continues from the stored families and expectations. Call it once, before `restoreHolds`. */
+  restoreLearned(learned: Learned): void {
+    const { store, view } = this.#parts;
+    const { epochOffsetMs } = view;
+    store.holds.familyRecords.restore(learned);
+    store.holds.baselines.expectations.restore(learned.expectations, epochOffsetMs);
+    this.#learnedAt = learned.at - epochOffsetMs;
+  }
+
+  /** Continues from stored holds: their ages, expectations and series. @param holds oldest first */
+  restoreHolds(holds: readonly HoldRecord[]): void {
+    const { options, store, view, assessor } = this.#parts;
+    const { epochOffsetMs } = view;
+    for (const { resource } of holds) store.holds.familyRecords.open(resource, true);
+    const monotonic = holds.map((hold) => shiftHold(hold, -epochOffsetMs));
+    for (const resource of store.holds.restore(monotonic, options.clock.now(), this.#learnedAt)) assessor.reassess(resource);
+  }
+
+  /**
+   * Adds an action of an operator to the holds of its locks.
+   *
+   * @param isStored it was done before the start; call `restoreHolds` first
+   * @param isRestored whether that was done for a lock. The holds of the others do not get the action.
+   */
+  noteAction(entry: AuditEntry, isStored: boolean = false, isRestored: KeyFilter = () => true): void {
     const { store, view, assessor } = this.#parts;
     const { epochOffsetMs } = view;
-    const entries = entriesByLock(entry);
+    const entries = entriesByLock(entry).filter(({ target }) => isRestored(target));
     store.conclusions.note(entry);
     store.harms.note(entry);
     for (const each of entries) store.holds.noteAction(each, epochOffsetMs, isStored);
