@@ -70,7 +70,7 @@ export interface Command extends CommandWords {
   readonly isRead?: true | ((words: readonly string[]) => boolean);
   /** With this option, a read also acts on the nodes. It then needs a clear target and an audit log, as a change does. */
   readonly actionOption?: string;
-  /** It lists locks, so all keys are read first. The others read only the keys that they name. */
+  /** It lists locks, so all keys are read first. The others read only the keys that they name, or call `readAllKeys`. */
   readonly readsAll?: true;
   /**
    * It needs a lock's stored holds and actions only in `readLock`, `readLocks` and `readAllKeys`, which then load them.

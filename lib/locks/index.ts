@@ -5,6 +5,7 @@ export { isMaskedName, maskSessions, maskSessionsFor, maskSessionsIn } from "./c
 export { Scheduler, SLICE_MS } from "./common/scheduler";
 export { boundValidityMs } from "./diagnose/assess/actions";
 export { explainFairQueue, PAUSE_ATTEMPTS, workEnded, workStopped } from "./diagnose/assess/phrases";
+export { createHolderTest } from "./diagnose/focus";
 export { IncidentLog } from "./diagnose/incidents/incident-log";
 export type { AssessedGroup } from "./diagnose/servers/node-servers";
 export { concealName } from "./diagnose/waits/conclusions";
@@ -38,6 +39,7 @@ export type { KeyAges } from "./query/key-history";
 export { findDataKeys } from "./query/key-search/find-data-keys";
 export { searchKeys } from "./query/key-search/search-keys";
 export type { PageFeed, PageView } from "./query/page";
+export { Families } from "./recognize/families";
 export { mayProve, PROOFS, WRITTEN_ONCE } from "./recognize/proofs";
 export { isPatternWithin, LockRules } from "./recognize/rules";
 export { isProbablyUnique, type LockValue, type ValueScope } from "./recognize/value-scope";

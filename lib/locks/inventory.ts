@@ -15,6 +15,7 @@ import {
 import { waitAtMost } from "@/lib/engine/core";
 import { batchKeys } from "@/lib/masters";
 import { SharedWork } from "./common/shared-work";
+import { Focus, type KeyTest } from "./diagnose/focus";
 import { Issues, type IssuesNow } from "./diagnose/issues/issues";
 import type { LockStore } from "./diagnose/lock-store";
 import type { Listing } from "./diagnose/rows/lock-rows";
@@ -118,6 +119,11 @@ export class Inventory {
     this.harms = store.harms;
     this.traces = store.traces;
     this.familyOf = this.record.familyOf;
+  }
+
+  /** For a command, before `start`: most locks that fail the test are then neither assessed nor listed. */
+  focusOn(isAsked: KeyTest): void {
+    this.#parts.store.focus = new Focus(isAsked, this.clients);
   }
 
   /** Starts reading. Resolves when every node was scanned, or after a short time: locks then appear as they are found. */
@@ -231,6 +237,11 @@ export class Inventory {
    */
   async #awaitClientStatuses(isWanted: (client: Client) => boolean): Promise<void> {
     await this.freshness.freshen();
+    await this.clients.decide(isWanted);
+    const missed = this.#parts.store.focus?.listMissed() ?? [];
+    if (missed.length === 0) return;
+    this.#parts.publisher.publish(missed);
+    await this.freshness.assess();
     await this.clients.decide(isWanted);
   }
 

@@ -1,7 +1,8 @@
 import { OTHER_PATTERNS } from "@/lib/contract";
+import type { Store } from "@/lib/database";
 import { type Clocks, waitAtMost } from "@/lib/engine/core";
 import { listPatterns, listPatternsOf, readLearned, readRecentHolds } from "@/lib/history";
-import { type Inventory, isMaskedName } from "@/lib/locks";
+import { Families, type Inventory, isMaskedName } from "@/lib/locks";
 import type { OpenRecord } from "./record";
 import { log } from "./telemetry/log";
 
@@ -9,6 +10,14 @@ const PERIOD_MS = 7 * 24 * 3_600_000;
 /** An action has two entries: its intent and its outcome. */
 const ENTRIES_MAX = 500;
 const WAIT_MS_MAX = 1500;
+
+interface Selection {
+  /** The stored patterns that may have wanted holds; undefined for all. */
+  readonly patterns?: readonly string[];
+  readonly isWanted: (name: string) => boolean;
+}
+
+const EVERYTHING: Selection = { isWanted: () => true };
 
 /** Loads the past of these locks and their families, or else of all locks. No hold is loaded twice. */
 export type LoadPast = (resources?: readonly string[]) => Promise<void>;
@@ -19,34 +28,24 @@ export type LoadPast = (resources?: readonly string[]) => Promise<void>;
  */
 export function createPastLoader(
   { store, audit }: Pick<OpenRecord, "store" | "audit">,
-  { record, names, familyOf }: Inventory,
+  { record, names }: Inventory,
   { clock, wallClock }: Clocks,
 ): LoadPast {
-  /** The names that were asked for, and those whose holds are loaded, until all are. */
   const asked = new Set<string>();
+  /** The names whose holds and expectations are loaded, until all are. */
   const loaded = new Set<string>();
-  let hasLearned = false;
   let isComplete = false;
 
-  /** The stored patterns that may have holds of these locks' families, from which their baselines and series come. */
-  const selectPatterns = async (resources: readonly string[]): Promise<string[]> => {
-    const stored = await listPatterns(store);
-    record.noteNames(stored);
-    const families = new Set(resources.map(familyOf));
-    const related = stored.filter((pattern) => families.has(familyOf(pattern)));
-    return [...new Set([...(await listPatternsOf(store, resources)), OTHER_PATTERNS, ...related])];
-  };
-
   const load = async (resources?: readonly string[]): Promise<void> => {
-    const learned = hasLearned ? null : await readLearned(store);
-    if (learned !== null && !hasLearned) record.restoreLearned(learned);
-    hasLearned = true;
-    const stored = await readRecentHolds(store, resources && (await selectPatterns(resources)));
-    const families = resources && new Set(resources.map(familyOf));
-    const isWanted = (resource: string): boolean => families?.has(familyOf(resource)) ?? true;
-    const holds = stored.filter(({ resource }) => !isComplete && !loaded.has(resource) && isWanted(resource));
-    record.restoreHolds(holds.map((hold) => names.showStoredHold(hold)));
+    const { patterns, isWanted } = resources ? await selectFamilies(store, resources) : EVERYTHING;
+    const stored = await readRecentHolds(store, patterns);
+    const learned = await readLearned(store, isWanted);
+    const isNew = (name: string): boolean => !isComplete && !loaded.has(name) && isWanted(name);
+    const holds = stored.filter(({ resource }) => isNew(resource)).map((hold) => names.showStoredHold(hold));
+    const expectations = learned?.expectations.filter(({ name }) => isNew(name)) ?? [];
+    record.restoreHolds(holds, learned && { ...learned, expectations });
     for (const { resource } of holds) loaded.add(resource);
+    for (const { name } of expectations) loaded.add(name);
     for (const action of ["lock.force_expired", "lock.revoked", "lock.traced"]) {
       const entries = await audit.list({ action, from: wallClock() - PERIOD_MS, limit: ENTRIES_MAX });
       for (const entry of entries.toReversed()) record.noteAction(entry, true, isWanted);
@@ -71,4 +70,17 @@ export function createPastLoader(
     const unsubscribe = store.onChange(() => void attempt());
     await waitAtMost(clock, WAIT_MS_MAX, attempt());
   };
+}
+
+/** Selects the families of some locks, since a lock's baselines and series come from its whole family. */
+async function selectFamilies(store: Store, resources: readonly string[]): Promise<Selection> {
+  const families = new Families();
+  families.add((await readLearned(store, () => false))?.families ?? []);
+  const stored = await listPatterns(store);
+  // Restoring all holds could merge families that no console has stored as merged yet.
+  for (const pattern of stored) families.note(pattern);
+  const wanted = new Set(resources.map((resource) => families.find(resource)));
+  const isWanted = (name: string): boolean => wanted.has(families.find(name));
+  const patterns = new Set([...(await listPatternsOf(store, resources)), OTHER_PATTERNS, ...stored.filter(isWanted)]);
+  return { patterns: [...patterns], isWanted };
 }

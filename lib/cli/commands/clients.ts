@@ -8,10 +8,10 @@ import { readAllKeys } from "../sessions/observation";
 
 export const clients: Command = {
   isRead: true,
-  readsAll: true,
   takes: "[ID]",
   summary: "List engine clients with their status, or show what one holds and waits for.",
   async run({ words: [id], output, signal }, session) {
+    session.direct?.cluster.inventory.focusOn((client) => client !== null);
     await readAllKeys(session, output, signal);
     const answer =
       id === undefined

@@ -1,5 +1,5 @@
 import { text } from "node:stream/consumers";
-import { formatLockStatus, summarizeHoldEnd } from "@/lib/contract";
+import { formatLockStatus, searchWords, summarizeHoldEnd } from "@/lib/contract";
 import { type Command, EXIT, UsageError } from "../command";
 import { formatMoment, plain, printTable } from "../output/text";
 import { formatName } from "../resource";
@@ -9,12 +9,16 @@ export const holder: Command = {
   isRead: true,
   takes: "TOKEN",
   summary: "List the current and past holds of a full lock token or client ID. If TOKEN is -, read standard input.",
-  readsAll: true,
   async run({ words: [given = ""], output, signal }, session) {
     const token = (given === "-" ? await text(process.stdin) : given).trim();
     if (token === "") throw new UsageError("The token or client ID is empty.");
-    await readAllKeys(session, output, signal);
     const q = /\s/.test(token) ? `holder:"${token}"` : `holder:${token}`;
+    if (session.direct !== null) {
+      // Loaded late, like the session, to keep the help fast.
+      const { createHolderTest } = await import("@/lib/locks");
+      session.direct.cluster.inventory.focusOn(createHolderTest(searchWords(q)[0]?.value ?? token));
+    }
+    await readAllKeys(session, output, signal);
     const found = await session.call("POST /holds/search", { body: { q } });
     const rows = [
       ...found.locks.map((lock) => [

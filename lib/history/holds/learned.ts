@@ -16,11 +16,20 @@ interface Learner {
   addFamilies(families: Learned["families"]): void;
 }
 
-/** Null if nothing readable is stored: it is then learned again. */
-export async function readLearned({ database, owner }: Pick<Store, "database" | "owner">): Promise<Learned | null> {
+/**
+ * Null if nothing readable is stored: it is then learned again.
+ *
+ * @param keeps selects the expectations by name, before they are validated
+ */
+export async function readLearned(
+  { database, owner }: Pick<Store, "database" | "owner">,
+  keeps: (name: string) => boolean = () => true,
+): Promise<Learned | null> {
   const text = await readValue(database, `learned ${owner.cluster}`);
   try {
-    return text === null ? null : learnedSchema.parse(JSON.parse(text));
+    if (text === null) return null;
+    const stored: Learned = JSON.parse(text);
+    return learnedSchema.parse({ ...stored, expectations: stored.expectations.filter(({ name }) => keeps(name)) });
   } catch {
     return null;
   }

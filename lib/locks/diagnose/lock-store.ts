@@ -4,10 +4,11 @@ import { Holds } from "../holds/holds";
 import { toNodeKeys, toReading } from "../holds/observation";
 import { ListConflicts } from "../holds/overlaps/list-conflicts";
 import type { Overlap } from "../holds/overlaps/overlaps";
+import { measureTtl } from "../holds/validity/ttl";
 import { findLostHold } from "../holds/validity/validity";
 import { hasExpiryMoved, hasOtherCountdown } from "../holds/verdict/compare";
 import { Placements } from "../holds/verdict/placements";
-import { completeReading, keepLastKnown, unifyFingerprints } from "../holds/verdict/view";
+import { completeReading, keepLastKnown, longestRemaining, unifyFingerprints } from "../holds/verdict/view";
 import type { Client } from "../observe/clients/client";
 import { epochOffsetOf, type ViewContext } from "../observe/context";
 import type { KeyChange } from "../observe/mirror/column";
@@ -16,6 +17,7 @@ import { Confirmations } from "../recognize/confirmations";
 import { isConfirmedByCycles } from "../recognize/proofs";
 import { hasUnexplained } from "./assess/facts";
 import { hashLimits } from "./assess/limits";
+import type { Focus } from "./focus";
 import { FreeLocks } from "./free-locks";
 import { summarizeForHold } from "./hold-summary";
 import { LockInspector, type LockStoreOptions, type TalliedReading } from "./inspector";
@@ -39,6 +41,8 @@ const REVIEW_EVERY_MS = 1000;
  * a large loss does not look small. The rest are assessed later.
  */
 const LOST_UNDEFERRED_MAX = 1000;
+/** No lock is skipped until this many are listed. They cost little, and show the rest of the loop that locks exist. */
+const UNSKIPPED_LOCKS = 100;
 
 /** The result of `LockStore.judge`: what a reading changed, or why it was not stored yet. */
 export type Judgement =
@@ -72,6 +76,8 @@ export class LockStore {
   readonly waiterSampler: WaiterSampler;
   /** Called when the keys of a listed lock have gone. */
   onGone: (row: LockRow, now: number) => void = () => undefined;
+  /** Set by a command that asks only about some holders. */
+  focus: Focus | undefined;
   readonly #options: LockStoreOptions;
   readonly #confirmations: Confirmations;
   readonly #placements = new Placements();
@@ -106,6 +112,7 @@ export class LockStore {
    * 3. The reading cannot tell yet whether an interrupted hold has lasted: `same`.
    * 4. A new verdict has the token on only some reachable nodes, and needs a second reading: `unconfirmed`.
    * 5. The trace has not reached the reading: `postponed`.
+   * 6. It is held, and `focus` does not need it: `same`.
    *
    * @param asRead the key on each node, as the mirror has it
    * @param confirmed the `finding` of the previous, unconfirmed reading; false without one; true to store without a
@@ -126,6 +133,12 @@ export class LockStore {
     if (before?.isUntouched(states, context)) return { kind: "same" };
     if (!states.some(({ key }) => key !== null && earliestEnd(key) > context.now))
       return this.#remove(resource, states, context, changes);
+    const { focus } = this;
+    if (focus?.skipped.has(resource) && !focus.needs(resource, states)) {
+      focus.skipped.set(resource, states);
+      return { kind: "same" };
+    }
+    focus?.skipped.delete(resource);
     const counted = this.inspector.tallyReading(resource, states, context);
     const { verdict, proof } = counted;
     if (!this.#confirmations.isListed(resource, states, proof, counted.recognition !== null))
@@ -143,6 +156,7 @@ export class LockStore {
 
     const traced = context.holders?.compare(resource, states) ?? null;
     if (traced === "behind") return { kind: "postponed" };
+    if (this.#skip(counted, context)) return { kind: "same" };
 
     const isExpiryMoved = before !== undefined && hasExpiryMoved(before.states, states);
     this.holds.observe(resource, toReading(counted, context, isExpiryMoved, changes, this.holds.values, traced));
@@ -166,6 +180,24 @@ export class LockStore {
     const isSame = before !== undefined && !hasOtherCountdown(before.states, states) && row.isShownLike(before);
     this.rows.put(row, !isSame);
     return { kind: isSame ? "same" : "changed" };
+  }
+
+  /**
+   * Skips a held lock that `focus` does not need, after learning from it what the assessments of other locks use. A
+   * lock with an open stored hold is assessed, since the overdue locks of a family are counted. So is one with several owners.
+   */
+  #skip({ resource, states, before, verdict, recognition, known }: TalliedReading, { now }: ViewContext): boolean {
+    const { focus, holds, rows } = this;
+    if (focus === undefined || before !== undefined || rows.all.size < UNSKIPPED_LOCKS) return false;
+    if (verdict.kind !== "held" || recognition?.group !== undefined || focus.needs(resource, states)) return false;
+    if (holds.listStates(resource).some(({ isObserved }) => !isObserved)) return false;
+    const { kind, fingerprint, votes } = verdict;
+    const remainingMs = longestRemaining(states, fingerprint, now);
+    holds.noteStart(resource, remainingMs === null ? null : measureTtl(remainingMs, []));
+    const placed = { verdict: kind, fingerprint, votes, states, recognition, claims: known.claims };
+    this.#placements.observe(holds.families.find(resource), undefined, placed);
+    focus.skipped.set(resource, states);
+    return true;
   }
 
   /** The row that a reading would get, without storing it; null if the key would not be listed. */

@@ -259,6 +259,12 @@ export class Holds {
       this.#settleLater(entry, seen.at);
   }
 
+  /** Learns a lock's family and the usual TTL from the start of a hold. */
+  noteStart(resource: string, ttl: Reading["ttl"]): void {
+    this.families.note(resource);
+    this.baselines.noteStart(resource, ttl);
+  }
+
   /**
    * Closes the current hold of a lock that has left the list.
    *
@@ -623,8 +629,7 @@ export class Holds {
     before: HoldState | undefined,
     overwrite: HoldRecord["overwrite"],
   ): HoldEntry {
-    this.families.note(resource);
-    this.baselines.noteStart(resource, seen.ttl);
+    this.noteStart(resource, seen.ttl);
     return { hold: beginHold(resource, seen, before, overwrite) };
   }
 

@@ -19,8 +19,6 @@ import type { Parts } from "./wiring";
 /** What goes to the database and the audit log, and what comes back from them. Times outside lib/locks are Unix times. */
 export class RecordExchange {
   readonly #parts: Parts;
-  /** Until when the restored expectations have counted the holds, in monotonic milliseconds. */
-  #learnedAt: number | undefined;
 
   constructor(parts: Parts) {
     this.#parts = parts;
@@ -91,27 +89,17 @@ export class RecordExchange {
     this.#parts.store.holds.families.add(families);
   }
 
-  /** Learns the families of stored names or patterns, as restoring their holds would. */
-  noteNames(names: readonly string[]): void {
-    for (const name of names) this.#parts.store.holds.families.note(name);
-  }
-
-  /** Continues from the stored families and expectations. Call it once, before `restoreHolds`. */
-  restoreLearned(learned: Learned): void {
-    const { store, view } = this.#parts;
-    const { epochOffsetMs } = view;
-    store.holds.familyRecords.restore(learned);
-    store.holds.baselines.expectations.restore(learned.expectations, epochOffsetMs);
-    this.#learnedAt = learned.at - epochOffsetMs;
-  }
-
   /** Continues from stored holds: their ages, expectations and series. @param holds oldest first */
-  restoreHolds(holds: readonly HoldRecord[]): void {
+  restoreHolds(holds: readonly HoldRecord[], learned: Learned | null = null): void {
     const { options, store, view, assessor } = this.#parts;
+    const { familyRecords, baselines } = store.holds;
     const { epochOffsetMs } = view;
-    for (const { resource } of holds) store.holds.familyRecords.open(resource, true);
+    familyRecords.restore(learned ?? {});
+    baselines.expectations.restore(learned?.expectations ?? [], epochOffsetMs);
+    for (const { resource } of holds) familyRecords.open(resource, true);
+    const learnedAt = learned === null ? undefined : learned.at - epochOffsetMs;
     const monotonic = holds.map((hold) => shiftHold(hold, -epochOffsetMs));
-    for (const resource of store.holds.restore(monotonic, options.clock.now(), this.#learnedAt)) assessor.reassess(resource);
+    for (const resource of store.holds.restore(monotonic, options.clock.now(), learnedAt)) assessor.reassess(resource);
   }
 
   /**

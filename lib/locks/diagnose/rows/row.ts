@@ -19,7 +19,7 @@ import type { Period } from "../../holds/verdict/compare";
 import { findNextHolderExpiry, readingAt } from "../../holds/verdict/view";
 import type { ClientDirectory } from "../../observe/clients/directory";
 import { encodeNodeStates, type ViewContext } from "../../observe/context";
-import { earliestEnd, findHolderName, type NodeKeyState } from "../../observe/mirror/key-state";
+import { earliestEnd, findHolderName, type KeyState, type NodeKeyState } from "../../observe/mirror/key-state";
 import type { Proof } from "../../recognize/confirmations";
 import { listEvidenceKinds } from "../assess/assess";
 import { isDataName } from "../assess/data-signs";
@@ -270,14 +270,8 @@ export class LockRow implements Searched<Moment>, Proof {
    * Whether the key on any node belongs to this holder. All nodes are checked, since a token may have only a minority,
    * and Redisson's RedLock has another client on each.
    */
-  hasKeyOf({ fingerprints, clientId, process }: HolderMarks): boolean {
-    return this.states.some(
-      ({ key }) =>
-        key !== null &&
-        (fingerprints.includes(key.ownFingerprint ?? key.fingerprint ?? "") ||
-          key.clientTag?.clientId === clientId ||
-          (process !== null && key.recognition?.holderProcess === process)),
-    );
+  hasKeyOf(holder: HolderMarks): boolean {
+    return this.states.some(({ key }) => key !== null && isKeyOf(key, holder));
   }
 
   remainingMs({ now }: Moment): number {
@@ -346,6 +340,14 @@ export class LockRow implements Searched<Moment>, Proof {
       return end > context.now || end <= this.at;
     });
   }
+}
+
+export function isKeyOf(key: KeyState, { fingerprints, clientId, process }: HolderMarks): boolean {
+  return (
+    fingerprints.includes(key.ownFingerprint ?? key.fingerprint ?? "") ||
+    key.clientTag?.clientId === clientId ||
+    (process !== null && key.recognition?.holderProcess === process)
+  );
 }
 
 /** Its token was seen being written, and has never had a quorum. */

@@ -196,6 +196,14 @@ export class ClientRegistry implements ClientDirectory {
     return this.#waiters.keys();
   }
 
+  /** The locks that clients report waiting for or holding. */
+  listReported(): string[] {
+    const held = [...this.records.clients.values()].flatMap(({ holds }) =>
+      [...holds.values()].flatMap(({ resources }) => resources),
+    );
+    return [...this.#waiters.keys(), ...held];
+  }
+
   /**
    * A number that changes with the count of a lock's waiters, and with what its holder reports about release requests.
    */
@@ -579,14 +587,11 @@ export class ClientRegistry implements ClientDirectory {
   /** Visits the locks that clients report or whose clients have changed, and some others of each client in turn. */
   #forEachRow(visit: (row: ListedLock) => void): Promise<void> {
     const { locks, scheduler } = this.#setup;
-    const { clients, hasNewClient, hasNewOwner } = this.records;
+    const { hasNewClient, hasNewOwner } = this.records;
     this.records.hasNewClient = false;
     this.records.hasNewOwner = false;
     const selected = locks.selectToCompare(this, { hasNewClient, hasNewOwner }, this.#polls);
-    const held = [...clients.values()].flatMap(({ holds }) =>
-      [...holds.values()].flatMap(({ resources }) => resources),
-    );
-    const names = new Set([...this.#suspects, ...this.#waiters.keys(), ...held]);
+    const names = new Set([...this.#suspects, ...this.listReported()]);
     for (const { resource } of selected) names.add(resource);
     return scheduler.forEach("background", names, (resource) => {
       const row = locks.find(resource);

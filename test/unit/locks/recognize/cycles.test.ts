@@ -59,7 +59,7 @@ test("it is never stuck, and a restart keeps the name and the family of a librar
   await first.cycle("import:1", uuid1, 25);
   await first.cycle("export:1", hex, 11);
   const { inventory, leave } = await startWorld();
-  inventory.record.restoreLearned(learnedSchema.parse(first.inventory.record.takeLearned()));
+  inventory.record.restoreHolds([], learnedSchema.parse(first.inventory.record.takeLearned()));
   expect(await leave("import:1", uuid1(), 900_000)).toMatchObject({
     severity: "warning",
     status: expect.not.stringMatching("stuck"),
