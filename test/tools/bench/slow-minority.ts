@@ -7,7 +7,6 @@ import { execFile } from "node:child_process";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { fileURLToPath, pathToFileURL } from "node:url";
 import { promisify } from "node:util";
 import { forceExpireAnswerSchema, parseHoldId } from "@/lib/api/actions";
 import { lockDetailSchema, resourceIdOf } from "@/lib/contract";
@@ -18,6 +17,7 @@ import { Link } from "../../support/servers/link";
 import { startRedisServers, type TestServer } from "../../support/servers/redis-server";
 import { type BenchRow, median, rounded, sleep } from "./support/bench";
 import { benchWords, numberOf } from "./support/bench-words";
+import { bundleCommandLine } from "./support/bundle-command-line";
 
 const NODES = 5;
 const SLOW_NODES = 2;
@@ -91,18 +91,6 @@ async function measure(roundTripsMs: readonly number[], rounds: number, value: s
     await stop();
     rmSync(dataFolder, { recursive: true, force: true });
   }
-}
-
-/** Bundles the command line beside this benchmark's own bundle, with which it is removed. @returns its path */
-async function bundleCommandLine(): Promise<string> {
-  const root = process.cwd();
-  const folder = fileURLToPath(new URL("command", import.meta.url));
-  // Imported at run time, since the bundler does not work as a part of a bundle.
-  const { bundle }: typeof import("@/lib/setup/bundle.mjs") = await import(
-    pathToFileURL(join(root, "lib/setup/bundle.mjs")).href
-  );
-  await bundle(root, { command: "test/support/console/command-main.ts" }, folder);
-  return join(folder, "command.mjs");
 }
 
 /** @throws Error if a step left out a node, since its time would then mean nothing */
