@@ -135,20 +135,24 @@ test("clients and holder find a client's locks and waiters among many others", a
   });
   for (let id = 0; id < 20; id += 1) await billing.acquire([`lock:bill:${id}`], HOUR_MS);
   for (let id = 0; id < 10; id += 1) await mail.acquire([`lock:mail:${id}`], HOUR_MS);
-  mail.acquire(["lock:bill:3"], HOUR_MS, { waitMs: HOUR_MS, signal: waiting.signal }).catch(() => undefined);
+  const wait = mail.acquire(["lock:bill:3"], HOUR_MS, { waitMs: HOUR_MS, signal: waiting.signal }).catch(() => null);
 
-  const [own, reference] = [await ask(clients, []), await ask(clients, [], { takesAll: true })];
-  expect(own.answer.clients).toMatchObject([
+  const listed = await ask(clients, []);
+  expect(listed.answer.clients).toMatchObject([
     { name: "billing", holds: 20, waits: 0 },
     { name: "mail", holds: 10, waits: 1 },
   ]);
-  expect(timeless(own)).toEqual(timeless(reference));
-  expect(own.assessed).toBeLessThan(LOCKS / 4);
+  expect(listed.assessed).toBeLessThan(LOCKS / 4);
+  const { locks } = (await ask(holder, ["billing"])).answer;
+  expect(locks).toHaveLength(20);
+  expect(locks[3]).toMatchObject({ resource: "lock:bill:3", waiting: { count: 1 } });
 
-  for (const word of [own.answer.clients[0].id, "billing"]) {
-    const found = await ask(holder, [word]);
-    const all = await ask(holder, [word], { takesAll: true });
-    expect(found.answer.locks.length).toBeGreaterThan(19);
-    expect(timeless(found)).toEqual(timeless(all));
-  }
+  // A wait becomes an issue with time, which could happen between two answers.
+  waiting.abort();
+  await wait;
+  expect(timeless(await ask(clients, []))).toEqual(timeless(await ask(clients, [], { takesAll: true })));
+  const words = [listed.answer.clients[0].id];
+  const found = await ask(holder, words);
+  expect(found.answer.locks).toHaveLength(20);
+  expect(timeless(found)).toEqual(timeless(await ask(holder, words, { takesAll: true })));
 });
