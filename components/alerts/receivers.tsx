@@ -1,12 +1,11 @@
 import { useState } from "react";
-import { ALERT_CAUSES, type AlertList } from "@/lib/contract";
+import { ALERT_CAUSES, type AlertList, CAUSE_WORDS } from "@/lib/contract";
 import { notificationChoice, sendTest, useCluster, useNotifications } from "@/lib/web";
 import { useBlockedReason } from "../locks/use-blocked-reason";
 import { Button } from "../ui/button";
 import { Panel } from "../ui/panel";
 import { Duration } from "../ui/time-left";
 import { useAct } from "../ui/use-act";
-import { CAUSE_WORDS } from "./cause-words";
 
 type Webhook = AlertList["webhooks"][number];
 

@@ -1,5 +1,5 @@
 import { type FormEvent, type ReactNode, useState } from "react";
-import { ALERT_CAUSES, matchSilencedLocks, mayChange, readableKey, suggestPattern } from "@/lib/contract";
+import { ALERT_CAUSES, CAUSE_WORDS, matchSilencedLocks, mayChange, readableKey, suggestPattern } from "@/lib/contract";
 import { formatDuration, silenceAlerts, useAlerts, useCluster, useMe } from "@/lib/web";
 import { DatabaseNotice } from "../locks/database-notice";
 import { Button } from "../ui/button";
@@ -10,7 +10,6 @@ import { Link } from "../ui/link";
 import { closeOverlay } from "../ui/overlay";
 import { Problem } from "../ui/states";
 import { useAct } from "../ui/use-act";
-import { CAUSE_WORDS } from "./cause-words";
 
 const HOUR_MS = 3_600_000;
 const DURATIONS_MS = [0.5, 2, 8, 24, 72, 168].map((hours) => hours * HOUR_MS);
@@ -64,7 +63,7 @@ export function SilenceDialog({ resources, family, alertId }: Props): ReactNode 
   const [reason, setReason] = useState("");
   const { isBusy, problem, act } = useAct();
   const scope = scopes.find((each) => each.label === label) ?? scopes[0] ?? PATTERN;
-  const { field, value = name } = scope;
+  const { field, value = name.trim() } = scope;
   const isForLocks = field === "resource" || field === "pattern";
   const existing = field === "resource" ? (list?.mutes.filter((each) => matchSilencedLocks([each])(value)) ?? []) : [];
   const submit = (event: FormEvent): void => {

@@ -1,5 +1,5 @@
 import type { ReactNode } from "react";
-import { ALERT_CAUSES, type AlertList } from "@/lib/contract";
+import { ALERT_CAUSES, type AlertList, CAUSE_WORDS } from "@/lib/contract";
 import { endSilence } from "@/lib/web";
 import { useBlockedReason } from "../locks/use-blocked-reason";
 import { Button } from "../ui/button";
@@ -8,7 +8,6 @@ import { Panel } from "../ui/panel";
 import { ResourceName } from "../ui/resource-name";
 import { Problem } from "../ui/states";
 import { useAct } from "../ui/use-act";
-import { CAUSE_WORDS } from "./cause-words";
 
 type RowProps = { readonly silence: AlertList["mutes"][number]; readonly alerts: AlertList["alerts"] };
 

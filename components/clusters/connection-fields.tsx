@@ -18,6 +18,12 @@ type Props = {
 const VERBATIM = { spellCheck: false, autoCapitalize: "none", autoComplete: "off" } as const;
 const KEPT = "Saved. Enter it again if you change an address, a pin or the CA.";
 
+function describeRefusedLogin({ nodes, password }: Props["form"]): string {
+  return password && /:\/\/[^\s/@]*:[^\s@]+@/.test(nodes)
+    ? "Wrong username or password. The password in the URL was used, not this one."
+    : "Wrong or missing username or password.";
+}
+
 export function ConnectionFields({ form, saved, nameError, isLoginRefused, onChange }: Props): ReactNode {
   const isOnByDefault = useConnections().data?.identifiesHoldersByDefault === true;
   const identifiesHolders = form.identifyHolders ?? isOnByDefault;
@@ -105,7 +111,7 @@ export function ConnectionFields({ form, saved, nameError, isLoginRefused, onCha
           <TextField
             ref={password}
             label="Password"
-            error={isLoginRefused ? "Wrong or missing username or password." : null}
+            error={isLoginRefused ? describeRefusedLogin(form) : null}
             type="password"
             autoComplete="new-password"
             hint={saved?.hasPassword ? KEPT : "For addresses that have none."}

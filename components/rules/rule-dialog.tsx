@@ -30,29 +30,31 @@ export function RuleDialog({ draft }: { readonly draft: Pick<Rule, "pattern" | "
     hold: draft.expectedHoldMs == null ? "" : formatHoldTime(draft.expectedHoldMs),
     runbook: draft.runbookUrl ?? "",
   });
+  const pattern = form.pattern.trim();
   const [wasSubmitted, setWasSubmitted] = useState(false);
+  const [isSaveDue, setIsSaveDue] = useState(false);
   const [previewed, setPreviewed] = useState(draft.pattern);
   const preview = useRulePreview(previewed, form.kind);
   const isLoading = previewed !== "" && preview.kind === "loading";
   useEffect(() => {
     // One at a time, so that slow typing does not reach the server's limit on concurrent previews.
     if (isLoading) return;
-    const timer = setTimeout(() => setPreviewed(form.pattern), PREVIEW_DELAY_MS);
+    const timer = setTimeout(() => setPreviewed(pattern), PREVIEW_DELAY_MS);
     return () => clearTimeout(timer);
-  }, [form.pattern, isLoading]);
+  }, [pattern, isLoading]);
   const escapedPattern = preview.data?.escapedPattern;
-  const isPreviewPending = form.pattern !== "" && (previewed !== form.pattern || isLoading);
+  const isPreviewPending = pattern !== "" && (previewed !== pattern || isLoading);
   const { isBusy, problem, act } = useAct();
   const blocked =
-    useBlockedReason(null, "admin") ?? (isBusy ? "saving" : isPreviewPending ? "checking the pattern" : null);
-  const { body, errors } = parseRuleForm(form);
+    useBlockedReason(null, "admin") ??
+    (isBusy ? "saving" : isSaveDue && isPreviewPending ? "checking the pattern" : null);
+  const { body, errors } = parseRuleForm({ ...form, pattern });
   const [isSparing, setIsSparing] = useState(true);
   const exceptions = (form.kind === "not_locks" && preview.kind === "ready" && preview.data.exceptions) || [];
   const shownErrors = wasSubmitted ? errors : {};
 
-  const submit = (event: FormEvent): void => {
-    event.preventDefault();
-    setWasSubmitted(true);
+  const save = (): void => {
+    setIsSaveDue(false);
     if (blocked !== null || Object.keys(errors).length > 0) return;
     act(async () => {
       for (const exception of isSparing ? exceptions : []) await saveRule(exception);
@@ -62,6 +64,15 @@ export function RuleDialog({ draft }: { readonly draft: Pick<Rule, "pattern" | "
       toast(`Rule saved: ${readableKey(body.pattern)}`);
       closeOverlay();
     });
+  };
+  // Enter can come before the pattern has been checked.
+  useEffect(() => {
+    if (isSaveDue && !isPreviewPending) save();
+  });
+  const submit = (event: FormEvent): void => {
+    event.preventDefault();
+    setWasSubmitted(true);
+    setIsSaveDue(true);
   };
   return (
     <Dialog
@@ -74,7 +85,10 @@ export function RuleDialog({ draft }: { readonly draft: Pick<Rule, "pattern" | "
           hint="A Redis glob pattern, such as orders:*. The most specific rule applies."
           error={shownErrors.pattern}
           value={form.pattern}
-          onChange={(pattern) => setForm({ ...form, pattern })}
+          onChange={(typed) => {
+            setIsSaveDue(false);
+            setForm({ ...form, pattern: typed });
+          }}
           autoComplete="off"
           spellCheck={false}
           className="font-mono"

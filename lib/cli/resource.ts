@@ -2,13 +2,20 @@ import { AppError, codedIdOf, readableKey, resourceOfId } from "@/lib/contract";
 import { canonicalKey } from "@/lib/engine/core";
 
 const SEARCHED_LENGTH_MAX = 200;
+/** Node puts it in place of each byte of an argument that is not UTF-8. */
+const REPLACEMENT = "\uFFFD";
 
 /**
  * The lock that a word names. A word that begins with `~` is an id, as in the addresses of the pages: for names that no terminal can type.
  *
- * @throws AppError for an empty name
+ * @throws AppError for an empty name, or one that is not UTF-8
  */
 export function resourceOf(word: string | undefined): string {
+  if (word?.includes(REPLACEMENT))
+    throw new AppError(
+      "invalid_request",
+      "The lock name is not valid UTF-8. Pass its ID, which is ~ and the name's bytes in base64url.",
+    );
   const resource = word?.startsWith("~") ? resourceOfId(word) : canonicalKey(word ?? "");
   if (resource !== null && resource !== "") return resource;
   throw new AppError("invalid_request", "A lock name is required. A name that starts with ~ must be a valid lock ID.");
@@ -17,7 +24,9 @@ export function resourceOf(word: string | undefined): string {
 /** A name as the pages show it, followed by its ID if it cannot be typed as shown. */
 export function formatName(resource: string): string {
   const name = readableKey(resource);
-  return name === resource && !name.startsWith("~") ? name : `${name} (${codedIdOf(resource)})`;
+  return name === resource && !name.startsWith("~") && !name.includes(REPLACEMENT)
+    ? name
+    : `${name} (${codedIdOf(resource)})`;
 }
 
 /** Whether a word may be the printed form of a different key. */

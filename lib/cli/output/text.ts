@@ -6,16 +6,28 @@ import { type Output, UsageError } from "../command";
 /** Control characters in a key's name would move the cursor, or colour the terminal. */
 const CONTROL = /[\p{Cc}\p{Bidi_Control}]/gu;
 
+/** A longer cell makes only its own row longer. */
+const ALIGNED_LENGTH_MAX = 200;
+
 /** Text from a server, with its control characters as `\xNN`. */
 export function plain(text: string): string {
   return text.replace(CONTROL, (character) => `\\x${character.charCodeAt(0).toString(16).padStart(2, "0")}`);
+}
+
+/** JSON that is safe in a terminal too. `JSON.stringify` escapes only the control characters of ASCII. */
+export function toJson(value: unknown): string {
+  return JSON.stringify(value).replace(CONTROL, (each) => `\\u${each.charCodeAt(0).toString(16).padStart(4, "0")}`);
 }
 
 /** Lines with aligned columns. */
 export function table(rows: readonly (readonly string[])[]): readonly string[] {
   const shown = rows.map((row) => row.map(plain));
   // A long list has more rows than `Math.max` takes arguments.
-  const widthOf = (column: number): number => shown.reduce((most, row) => Math.max(most, row[column]?.length ?? 0), 0);
+  const widthOf = (column: number): number =>
+    shown.reduce((most, row) => {
+      const { length = 0 } = row[column] ?? "";
+      return length > ALIGNED_LENGTH_MAX ? most : Math.max(most, length);
+    }, 0);
   const widths = (shown[0] ?? []).map((_, column) => widthOf(column));
   return alignCells(shown, widths);
 }

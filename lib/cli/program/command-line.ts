@@ -15,7 +15,7 @@ import { AppError } from "@/lib/contract";
 import type { Host } from "@/lib/server/http";
 import type { CommandRequest } from "../command";
 import { type Arguments, type Command, EXIT, type Output, UsageError, type Values } from "../command";
-import { plain } from "../output/text";
+import { plain, toJson } from "../output/text";
 import { isRead } from "../sessions/other-clusters";
 import { ConsoleError } from "../sessions/remote/failures";
 import { REMOTE_FLAGS, selectConsole } from "../sessions/select-console";
@@ -188,7 +188,7 @@ function outputOf(isJson: boolean): Output {
   return {
     isTerminal: process.stdin.isTTY === true,
     print,
-    answer: (answer, show) => (isJson ? print(JSON.stringify(answer)) : show()),
+    answer: (answer, show) => (isJson ? print(toJson(answer)) : show()),
     note: (line) => void process.stderr.write(`${line}\n`),
   };
 }

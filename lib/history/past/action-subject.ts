@@ -1,5 +1,5 @@
 import * as z from "zod";
-import { decodeLockScope } from "@/lib/contract";
+import { ALERT_CAUSES, CAUSE_WORDS, decodeLockScope } from "@/lib/contract";
 
 /** Actions whose target needs its details to be understood. */
 export const DESCRIBED_ACTIONS: readonly string[] = ["alerts.muted", "alerts.unmuted", "node.healed", "rule.saved"];
@@ -20,6 +20,9 @@ export function describeSubject(target: string, details: unknown): string | unde
   const silence = silenceSchema.safeParse(details).data;
   if (silence === undefined) return undefined;
   const { cause, node, alert } = silence;
+  // An outage's alert has its type as its ID, but the silence covers later outages too.
+  const type = ALERT_CAUSES.find((each) => each === cause);
+  if (type !== undefined) return `Type: ${CAUSE_WORDS[type]}`;
   const { resource, pattern } = decodeLockScope(cause);
   return resource ?? pattern ?? alert ?? cause ?? (node === null ? "All alerts" : `Node ${node}`);
 }

@@ -103,6 +103,20 @@ it("opens the password field after a refused login", { timeout: 20_000 }, async 
   const password = screen.getByLabelText("Password");
   await waitFor(() => expect(document.activeElement).toBe(password));
   expect(password.closest("details")?.hasAttribute("open")).toBe(true);
+  screen.getByText("Wrong or missing username or password.");
+});
+
+it("says that a refused login used the password in the URL", { timeout: 20_000 }, async () => {
+  const details = judgeProbes([{ kind: "failed", node: "a", code: "login" }], false, []);
+  stubApi({
+    "GET /connections": () => [{ connections: [] }],
+    "POST /connections": () => [{ code: "connection_failed", message: "", requestId: "r", details }, 422],
+  });
+  show(<div />);
+  act(() => openConnectionDialog());
+  await userEvent.type(await screen.findByLabelText("Addresses"), "redis://:old@a");
+  await userEvent.type(screen.getByLabelText("Password"), "new{Enter}");
+  await screen.findByText(/The password in the URL was used/);
 });
 
 it("states the cost of MONITOR once Identify holders is checked", async () => {

@@ -140,3 +140,11 @@ it("a lock without a key shows its advice and is not called available while a qu
   expect((await screen.findByRole("region", { name: "Advice" })).textContent).toContain("not available");
   expect(screen.getByRole("region", { name: "Facts" }).textContent).toMatch(/headed by 4.*Available in 1\d/);
 });
+
+it("a rule is saved after its check if Enter comes at once, and without a trailing space", async () => {
+  const listSaved = serve({});
+  show(<EditRuleButton rule={RULE} />);
+  await press("Edit rule…");
+  await userEvent.type(await screen.findByLabelText("Pattern"), "x {Enter}");
+  await waitFor(() => expect(listSaved()).toMatchObject([{ pattern: "jobs:*x" }]), { timeout: 10_000 });
+});

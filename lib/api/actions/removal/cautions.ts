@@ -125,13 +125,13 @@ function warnOfLaterHolds(
   const isPrevented = (isWatched && expiresAt !== undefined) || undefined;
   if (expiresAt !== undefined && !expiresAt.includes(NO_TTL)) {
     const text =
-      "The value is not a unique token, so the holder ID cannot tell holds apart. Only a comparison with a preview can, and a renewal may also count as a change.";
+      "The value may not be a unique token, so the holder ID cannot tell holds apart. Only a comparison with a preview can, and a renewal may also count as a change.";
     return [{ kind: "constant_value", text, isPrevented }];
   }
   const cause = expiresAt === undefined ? "its expiry is not compared" : "the key has no TTL";
   const text = isPrevented
-    ? "The value is not a unique token and the key has no TTL. Only watching the key, from this preview until the action, can tell this hold from a later one."
-    : `The console cannot tell holders apart: the value is not a unique token and ${cause}. If the lock has a new holder, this action affects that holder.`;
+    ? "The value may not be a unique token and the key has no TTL. Only watching the key, from this preview until the action, can tell this hold from a later one."
+    : `The console cannot tell holders apart: the value may not be a unique token and ${cause}. If the lock has a new holder, this action affects that holder.`;
   return [{ kind: "holders_indistinguishable", text, isPrevented }];
 }
 

@@ -1,4 +1,4 @@
-import type { AlertCause } from "@/lib/contract";
+import type { AlertCause } from "../../schemas/issues/alerts";
 
 export const CAUSE_WORDS: Readonly<Record<AlertCause, string>> = {
   no_quorum: "Outage",
