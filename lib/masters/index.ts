@@ -4,14 +4,13 @@ export { batchKeys } from "./batching";
 export { checkTracking } from "./check-abilities";
 export { type ClientAccess, type ClientCapability, INDEX_ENTRIES_MAX } from "./client-access";
 export { findShard } from "./cluster/find-shard";
-export { createMasters, type MastersOptions } from "./create-masters";
+export { createMasters } from "./create-masters";
 export { createFailedScanner, type KeyScanner, type ServerKeyspace } from "./key-scanner";
 export { hasCredentialWord, hasDataWord, hasLockWord } from "./layouts";
 export {
   type ChangeAnswer,
   type ChangeFeed,
   type ChangeListener,
-  type Elements,
   type IdleTime,
   type KeyReading,
   type KeyTtl,

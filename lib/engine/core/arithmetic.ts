@@ -63,15 +63,3 @@ export function marginMs(
 ): number {
   return driftMs(ttlMs, driftFactor) + 2 * clockErrorMs;
 }
-
-/**
- * How long a lock that was just won may be relied on, milliseconds; zero or less means that it was won too late.
- *
- * Source: redis.io, "Distributed Locks with Redis", steps 3 and 4.
- *
- * @param ttlMs lifetime requested on every node, milliseconds
- * @param elapsedMs monotonic time from just before the first request of this attempt to now, milliseconds
- */
-export function validityMs(ttlMs: number, elapsedMs: number, driftFactor: number = DRIFT_FACTOR): number {
-  return ttlMs - elapsedMs - driftMs(ttlMs, driftFactor);
-}

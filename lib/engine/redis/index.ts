@@ -5,10 +5,10 @@
 
 export { nameLookups } from "./connection/name-lookups";
 export type { TimeLimits } from "./connection/node-limits";
-export { maskUrl, type NodeEndpoint, parseNodeUrl } from "./connection/node-url";
+export { maskUrl, parseNodeUrl } from "./connection/node-url";
 export { fingerprintOf, fingerprintOfBytes } from "./fingerprint";
-export type { GivenClient, IoredisClient, NodeRedisClient } from "./given-clients";
-export { Guard, type GuardMode, type GuardOptions, isFullMode, membersOf, noGuard } from "./guard/guard";
+export type { GivenClient } from "./given-clients";
+export { Guard, type GuardMode, type GuardOptions, membersOf, noGuard } from "./guard/guard";
 export { type Duplicate, duplicatesOf } from "./guard/server-ids";
 export { findLatestStart, UPTIME_ERROR_MS } from "./health/uptime";
 export { EngineIdentity } from "./identity/engine-identity";
@@ -19,7 +19,6 @@ export type {
   MasterStatus,
   RecentLoss,
 } from "./master";
-export { Redlock, type ScriptSettings } from "./redlock";
+export { Redlock } from "./redlock";
 export type { RedlockSettings } from "./settings";
 export { systemClock, systemRandom } from "./system";
-export { type MasterNodeOptions, NODE_TIMEOUT_MS } from "./voting-node";

@@ -29,9 +29,6 @@ import { HandOverListener } from "./voting/hand-over-listener";
 import { LockVerbs } from "./voting/lock-verbs";
 import { ScriptVerbs } from "./voting/script-verbs";
 
-/** Time limit of a vote before the first measurement, milliseconds. */
-export const NODE_TIMEOUT_MS = 50;
-
 /** Default of `probeEveryMs`. */
 const PROBE_EVERY_MS = 1000;
 

@@ -1,9 +1,9 @@
 import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
 import { ACQUIRE } from "@/lib/engine/redis/lua/scripts.generated";
+import { EXPIRY_TOLERANCE_MS, VALUE_BYTES_MAX } from "@/lib/masters";
 import { COMPARE_AND_SWAP, READ } from "@/lib/masters/lua/scripts.generated";
 import { ELEMENT_BYTES_MAX, ELEMENTS_MAX } from "@/lib/masters/master";
-import { EXPIRY_TOLERANCE_MS, VALUE_BYTES_MAX } from "@/lib/redis";
 import { generateLuaModules } from "@/lib/setup/generate-lua.mjs";
 import { SCRIPT_HASHES } from "@/lib/trace/parse/hashes.generated";
 
