@@ -452,16 +452,6 @@ export class MasterNode extends VotingNode implements Master {
     await whileAnswering(this.locks, this.scripts.grantNextWaiter(resource), this.limits.actionMs);
   }
 
-  /** The released name of `releaseLock`. */
-  carryOut(recipe: ReleaseRecipe): Promise<ChangeAnswer> {
-    return this.releaseLock(recipe);
-  }
-
-  /** The released name of `grantNextWaiter`. */
-  handOn(resource: string): Promise<void> {
-    return this.grantNextWaiter(resource);
-  }
-
   async compareAndSwap(
     resource: string,
     seen: Buffer,

@@ -236,10 +236,6 @@ export interface Master extends LockNode {
   releaseLock(recipe: ReleaseRecipe, isUntouched?: () => Promise<boolean>): Promise<ChangeAnswer>;
   /** Hands a free key to the first waiter for a fair lock, if there is one. To be called after a release that ignored the queue. */
   grantNextWaiter(resource: string): Promise<void>;
-  /** An alias of `releaseLock`, kept because earlier versions published this name. */
-  carryOut(recipe: ReleaseRecipe): Promise<ChangeAnswer>;
-  /** An alias of `grantNextWaiter`, kept because earlier versions published this name. */
-  handOn(resource: string): Promise<void>;
   /** Replaces the value if it still is exactly `seen`, in one atomic step. The remaining time stays. Otherwise as `releaseLock`. */
   compareAndSwap(
     resource: string,

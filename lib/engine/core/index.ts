@@ -60,4 +60,4 @@ export {
   type Verbs,
   type VoteOf,
 } from "./verbs";
-export { type NodeReading, type Verdict, type VerdictKind, verdictOf, verdictOnOneServer } from "./verdict";
+export { type NodeReading, type Verdict, type VerdictKind, verdictOf } from "./verdict";

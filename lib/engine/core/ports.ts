@@ -257,16 +257,6 @@ export interface VoteSink<Vote> {
 }
 
 /**
- * The operations that determine the speed of a lock, in a form that passes the vote to a callback instead of returning
- * a promise.
- */
-export interface DirectVerbs {
-  acquire(request: AcquireRequest, sink: VoteSink<AcquireVote>, nodeIndex: number): void;
-  extend(request: ExtendRequest, sink: VoteSink<ExtendVote>, nodeIndex: number): void;
-  release(request: ReleaseRequest, sink: VoteSink<ReleaseVote>, nodeIndex: number): void;
-}
-
-/**
  * One independent Redis master, as the algorithm needs it.
  *
  * An implementation guarantees: the promises never reject; a request is executed at most once; requests to one node are executed in the order sent, so
@@ -281,8 +271,6 @@ export interface LockNode {
   readonly autoGuard?: AutoGuard | undefined;
   /** Time limit of a vote at the moment, by measured round trips. Left out, 50 ms. */
   readonly limits?: { readonly voteMs: number } | undefined;
-  /** Left out, the promise methods are used. */
-  readonly direct?: DirectVerbs | undefined;
   /** `runId` identifies the server, where it is known. */
   status?(): { readonly isVoting: boolean; readonly runId?: string | null };
   acquire(request: AcquireRequest): Promise<MarkedVote>;

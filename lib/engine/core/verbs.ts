@@ -5,7 +5,6 @@ import type {
   AcquireRequest,
   AcquireVote,
   Clock,
-  DirectVerbs,
   ExtendRequest,
   ExtendVote,
   Fault,
@@ -66,11 +65,6 @@ export interface Sender {
 /** A node that implements `send`, and gets the methods of `LockNode` from it. */
 export abstract class SendingNode implements LockNode, Sender {
   abstract readonly id: NodeId;
-  readonly direct: DirectVerbs = {
-    acquire: (...given) => this.send("acquire", ...given),
-    extend: (...given) => this.send("extend", ...given),
-    release: (...given) => this.send("release", ...given),
-  };
 
   abstract send<Name extends VerbName>(
     verb: Name,
@@ -112,15 +106,13 @@ export abstract class SendingNode implements LockNode, Sender {
   }
 }
 
-/** Adapts any `LockNode` to `Sender`, using its `direct` methods where it has them. */
+/** Adapts any `LockNode` to `Sender`. */
 export function toSender(node: LockNode, clock: Pick<Clock, "now">): Sender {
   if (node instanceof SendingNode) return node;
-  const direct: Partial<Verbs> = node.direct ?? {};
   const promised: PromisedVerbs = node;
   return {
     send(verb, request, sink, nodeIndex) {
-      if (direct[verb] !== undefined) (direct as Verbs)[verb](request, sink, nodeIndex);
-      else passVote(promised[verb](request), sink, nodeIndex, clock);
+      passVote(promised[verb](request), sink, nodeIndex, clock);
     },
   };
 }

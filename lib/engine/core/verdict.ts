@@ -121,23 +121,6 @@ export function verdictOf(
   return holders.length > 1 ? withoutHolder("split", common) : withHolder("leftover", best, common);
 }
 
-/**
- * The state of a lock whose client locks on one server: it is held wherever its key is, whatever other masters have.
- *
- * @returns the result of `verdictOf` where several nodes hold the same token, since the client then locked on a majority
- */
-export function verdictOnOneServer(
-  readings: readonly NodeReading[],
-  options: { readonly ageMs?: number; readonly votingNodes?: number } = {},
-): Verdict {
-  const byMajority = verdictOf(readings, options);
-  if (byMajority.votes > 1) return byMajority;
-  return verdictOf(
-    readings.map((reading) => (reading.kind === "foreign" ? reading : { ...reading, isEnough: true })),
-    options,
-  );
-}
-
 /** What `withHolder` and `withoutHolder` need to build a verdict. */
 interface SharedVerdictFields extends Pick<Verdict, "quorum" | "freeFromMs" | "noExpiry"> {
   /** The token with the most votes; undefined if no voter has a token. */

@@ -9,7 +9,6 @@ export { maskUrl, parseNodeUrl } from "./connection/node-url";
 export { fingerprintOf, fingerprintOfBytes } from "./fingerprint";
 export type { GivenClient } from "./given-clients";
 export { Guard, type GuardMode, type GuardOptions, membersOf, noGuard } from "./guard/guard";
-export { type Duplicate, duplicatesOf } from "./guard/server-ids";
 export { findLatestStart, UPTIME_ERROR_MS } from "./health/uptime";
 export { EngineIdentity } from "./identity/engine-identity";
 export * from "./identity/protocol";

@@ -92,8 +92,6 @@ export interface MasterStatus extends Omit<NodeStatus, "node"> {
   /** Every restart and flush before this moment is counted in `runId` and `flushes`, monotonic milliseconds. */
   readonly completeUntil?: number;
   readonly counters?: Partial<KeyCounters> | undefined;
-  /** @deprecated No longer set. */
-  readonly changesBeforeLoss?: { readonly at: number; readonly keys: ReadonlyMap<string, number> } | undefined;
   /** Why it would grant no lock although it replies, in a few words; null when no reason is known. */
   readonly refusesGrants: string | null;
   /** Milliseconds since the last reply; null when there never was one. */

@@ -1,6 +1,5 @@
 import { afterEach, describe, expect, test } from "vitest";
 import { asToken } from "@/lib/engine/core";
-import { duplicatesOf } from "@/lib/engine/redis";
 import type { MasterNode } from "@/lib/masters";
 import { MasterWorld, RELEASE, request, untilState } from "../../support/engine/test-master";
 import { until } from "../../support/until";
@@ -93,14 +92,6 @@ describe("a node whose vote must not count", () => {
     await untilState(c, "up");
     await expectUnsafe(b, /The same server as node a/);
     expect([a.status().condition, c.status().condition]).toEqual(["admitted", "admitted"]);
-    expect(duplicatesOf([a, b, c])).toEqual([
-      {
-        node: "b",
-        twin: "a",
-        fault:
-          "Nodes a and b are the same server: replace b with another master, in all clients (docs/maintenance.md).",
-      },
-    ]);
   });
 });
 

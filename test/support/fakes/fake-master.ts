@@ -148,9 +148,6 @@ export class FakeMaster implements Master {
     return Promise.resolve();
   }
 
-  carryOut = this.releaseLock;
-  handOn = this.grantNextWaiter;
-
   compareAndSwap(resource: string, seen: Buffer, replacement: Buffer): Promise<ChangeAnswer> {
     return this.#change(resource, seen, (key) => this.keys.set(resource, { ...key, value: replacement.toString() }));
   }

@@ -394,10 +394,8 @@ export class SimulatedMaster implements Master {
   readFence = rejectWrite;
   restoreFence = rejectWrite;
   releaseLock = rejectWrite;
-  carryOut = rejectWrite;
   compareAndSwap = rejectWrite;
   grantNextWaiter = rejectWrite;
-  handOn = rejectWrite;
   bootstrap = rejectWrite;
   drain = rejectWrite;
   undrain = rejectWrite;

@@ -1,5 +1,4 @@
 import type { NodeId } from "@/lib/engine/core";
-import type { MasterStatus } from "../master";
 
 /**
  * Finds nodes that are the same server, by its run_id.
@@ -38,31 +37,4 @@ export class ServerIds {
     }
     return null;
   }
-}
-
-/** One node that is the same server as another. */
-export interface Duplicate {
-  readonly node: NodeId;
-  readonly twin: NodeId;
-  /** A sentence with the next step. */
-  readonly fault: string;
-}
-
-/** Nodes that are the same server as one named before them, as far as their run_id is known. */
-export function duplicatesOf(
-  masters: Iterable<{ readonly id: NodeId; status(): Pick<MasterStatus, "runId"> }>,
-): readonly Duplicate[] {
-  const first = new Map<string, NodeId>();
-  const duplicates: Duplicate[] = [];
-  for (const master of masters) {
-    const { runId } = master.status();
-    if (runId === null) continue;
-    const twin = first.get(runId);
-    if (twin === undefined) first.set(runId, master.id);
-    else {
-      const fault = `Nodes ${twin} and ${master.id} are the same server: replace ${master.id} with another master, in all clients (docs/maintenance.md).`;
-      duplicates.push({ node: master.id, twin, fault });
-    }
-  }
-  return duplicates;
 }

@@ -35,11 +35,6 @@ export class EngineIdentity implements Identity {
     this.client = ProcessClient.named(clientName);
   }
 
-  /** @deprecated the engine announces itself on the nodes as they are */
-  announceOn(nodes: readonly LockNode[]): readonly LockNode[] {
-    return nodes;
-  }
-
   /** The record is pipelined before the request, so it exists once the lock does. `inspect` extends with a random token, and must write nothing. */
   announce(nodes: readonly LockNode[], token: Token, ttlMs: number): void {
     if (token.startsWith(this.client.info.id)) for (const node of nodes) findPresences(node)?.cover(this.client, ttlMs);
