@@ -131,14 +131,14 @@ export class Provider {
   }
 
   /** Where a person can log out at the provider; null if it has no such page, or does not answer. */
-  async logoutPage(idToken: string | null, returnTo: string): Promise<string | null> {
+  async logoutPage(idToken: string, returnTo: string): Promise<string | null> {
     const client = await this.#client();
     if ("problem" in client || client.serverMetadata().end_session_endpoint === undefined) return null;
     // Cognito advertises the standard endpoint, but accepts only its own parameters.
     if (isCognito(client.serverMetadata().issuer, idToken))
       return oidc.buildEndSessionUrl(client, { logout_uri: returnTo }).href;
     const query = new URLSearchParams({ post_logout_redirect_uri: returnTo });
-    if (idToken !== null && idToken.length <= LOGOUT_HINT_MAX) query.set("id_token_hint", idToken);
+    if (idToken.length <= LOGOUT_HINT_MAX) query.set("id_token_hint", idToken);
     return oidc.buildEndSessionUrl(client, query).href;
   }
 
@@ -156,8 +156,8 @@ export class Provider {
   }
 }
 
-function isCognito(issuer: string, idToken: string | null): boolean {
-  const payload = Buffer.from(idToken?.split(".")[1] ?? "", "base64url");
+function isCognito(issuer: string, idToken: string): boolean {
+  const payload = Buffer.from(idToken.split(".")[1] ?? "", "base64url");
   return COGNITO_ISSUER.test(issuer) || payload.includes('"cognito:username":');
 }
 

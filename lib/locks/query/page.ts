@@ -16,7 +16,7 @@ import {
 import { findReadableStart } from "../common/mask-sessions";
 import type { LockStore } from "../diagnose/lock-store";
 import { IDLE_MS_MAX } from "../diagnose/rows/kept-orders";
-import { encodeListing, findFirstIndex, isUnfiltered, type Listing } from "../diagnose/rows/lock-rows";
+import { encodeListing, findFirstIndex, type Listing } from "../diagnose/rows/lock-rows";
 import type { LockRow } from "../diagnose/rows/row";
 import type { ViewContext } from "../observe/context";
 
@@ -95,9 +95,7 @@ function cutBeforeSessions(name: string, rows: readonly LockRow[], { reader }: L
 /** The name after which a page begins. A cursor has only the beginning and the hash of a very long one, or of a session's. */
 function readLastName(cursor: string, rows: readonly LockRow[], query: LocksQuery & Listing): string {
   const [sort, listing, name, nameHash] = decodePageCursor(cursor);
-  // Before version 0.7, the cursor of an unfiltered list had the name in place of the listing's hash.
-  const isSameList = listing === hashListing(query) || (isUnfiltered(query) && listing === name);
-  if (sort !== query.sort || !isSameList || typeof name !== "string")
+  if (sort !== query.sort || listing !== hashListing(query) || typeof name !== "string")
     throw cursorRefused("it belongs to another query");
   if (cutBeforeSessions(name, rows, query) !== name) throw cursorRefused("the list has changed");
   const alike = nameHash === undefined ? [] : rows.filter(({ resource }) => resource.startsWith(name));

@@ -138,9 +138,6 @@ export class TraceHabits {
       isConfirmed,
       isContended,
       comparesToken,
-      // Only version 0.5 and earlier read these two fields, and require them.
-      survivedIdleMs: 0,
-      outlastedAt: null,
       releases: { count: Math.min(RECENT_HOLDS, this.#releases), sinceOwnHost: this.#sinceOwnHost },
       outlasted: this.#listOutlasted().map(({ position }) => this.#releasesWithConnection - position),
     };

@@ -70,7 +70,7 @@ const logOut = endpoint("DELETE /session", {
       accessLog.log("logout", { name: person.name, address: clientOf(request).address });
     else if (access.hasLogin && person.name === null) throw new AppError("unauthenticated", "You are not logged in.");
     reply.append("set-cookie", setCookie(SESSION_COOKIE, "", 0, cookiePlace(request, config)));
-    return leaveProvider(request, reply, { access, accessLog, config }, idToken);
+    return leaveProvider(request, { access, accessLog, config }, idToken);
   },
 });
 

@@ -11,8 +11,6 @@ const PATH = "/login/oidc";
 const ATTEMPT_COOKIE = "redlock_login";
 /** A person may leave the provider's page open for a while. */
 const ATTEMPT_SECONDS = 60 * 60;
-/** Sessions begun by earlier versions have their ID token, or `none`, in this cookie. It is only read and deleted. */
-const ID_TOKEN_COOKIE = "redlock_id_token";
 /** The page to return to travels in a cookie, and nginx allows 4 KiB for all response headers. */
 const NEXT_MAX = 1200;
 
@@ -92,25 +90,16 @@ async function finish(
 /**
  * The page of the provider at which a person logs out there, too.
  *
- * @param reply gets a header
  * @returns null for people who did not use single sign-on, and if the provider has no such page
  */
 export async function leaveProvider(
   request: Request,
-  reply: Headers,
   console: Console,
-  sessionIdToken: string | null,
+  idToken: string | null,
 ): Promise<string | null> {
-  const cookieIdToken = cookieIn(request.headers, ID_TOKEN_COOKIE);
-  if (cookieIdToken !== null)
-    reply.append(
-      "set-cookie",
-      setCookie(ID_TOKEN_COOKIE, "", 0, cookiePlace(request, console.config, "/api/v1/session")),
-    );
-  const idToken = sessionIdToken ?? cookieIdToken;
   const { provider } = console.access;
   if (idToken === null || provider === null) return null;
-  return provider.logoutPage(idToken === "none" ? null : idToken, addressOf(request, console) + PATH);
+  return provider.logoutPage(idToken, addressOf(request, console) + PATH);
 }
 
 function attemptIn(headers: Headers): z.infer<typeof attemptSchema> | null {

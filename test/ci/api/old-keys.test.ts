@@ -150,18 +150,6 @@ if (IS_SOAK)
     expect(await nodes.values(job())).toEqual([null, null, LOCKED]);
   });
 
-test("a hold ID of release 0.10, which names no nodes, deletes its hold and spares the next one", async () => {
-  await nodes.acquire("ab", job(), LOCKED);
-  await settled();
-  const holdId = (await preview(LOCKED)).holdId?.replace(/\.\w+/g, "");
-  expect(holdId).toMatch(/^[0-9a-f]{8}-[0-9a-f]{8}-\d+(-\d+)+-w$/);
-  expect((await forceExpire(LOCKED, { holdId })).outcome).toBe("expired");
-  expect(await nodes.values(job())).toEqual([null, null, null]);
-  await nodes.acquire("abc", job(), LOCKED);
-  expect(await errorOf(send(LOCKED, { holdId }))).toMatchObject({ code: "lock_changed" });
-  expect(await nodes.values(job())).toEqual([LOCKED, LOCKED, LOCKED]);
-});
-
 if (IS_SOAK)
   test("a renewal while the console was cut off has no time, and does not show that the holder is alive", async () => {
     await nodes.acquire("abc", job(), TOKEN);

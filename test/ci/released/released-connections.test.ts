@@ -89,6 +89,9 @@ test.each(SAMPLES)("saved connections and records of %s open whole from %s", asy
     vi.stubEnv("REDLOCK_DATABASE_URL", database);
   }
 
+  // These two fields have had no meaning since 0.6.
+  const traced = old.records?.learned?.traced ?? [];
+  for (const family of traced) for (const field of ["survivedIdleMs", "outlastedAt"]) delete family[field];
   if (old.records)
     expect(await readRecords("shop", old.possibleLock)).toMatchObject({
       ...old.records,
@@ -129,6 +132,8 @@ test.each(SAMPLES)("saved connections and records of %s open whole from %s", asy
   for (const [id, missedKeys] of Object.entries(old.missedKeys ?? {}))
     await expect.poll(() => shop("GET /locks/{id}", { params: { id }, query: {} })).toMatchObject({ missedKeys });
   for (const { resource, body, outcome, values } of old.confirmations ?? []) {
+    // The hold IDs of 0.11 are no stored data, and are refused.
+    if (release === "74fd6c20" && body.holdId) continue;
     const request = { params: { id: resource }, body: { ...body, reason: "its work has ended" } };
     const answer = await shop("POST /locks/{id}/force-expire", request).catch(({ code }) => ({ outcome: code }));
     expect.soft(answer, resource).toMatchObject({ outcome });

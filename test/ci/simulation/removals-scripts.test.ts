@@ -213,7 +213,7 @@ test("the checker notices if the hold ID does not name the nodes", async () => {
   const score = new Score();
   const events = [["a before confirmation", "handover"]] as const;
   await playScript({ ...USUAL, nodeCount: 3, start: "leftover", ttl: "fixed", isPolled: true, events }, score, {
-    changeBody: (body) => ({ ...body, holdId: body.holdId?.replaceAll(/\.\w+/g, "") }),
+    changeBody: (body) => ({ ...body, holdId: body.holdId?.replace(/\.[cd](\.\w+)+/, ".d.00000000u") }),
   });
   expect(Object.keys(score.tally())).toContain("wrong deletion: a hold that began after the preview");
 });

@@ -81,17 +81,5 @@ test("a large ID token passes nginx, stays private, and serves the logout on ano
   for (const text of [headers.cookie, me, stored, first.output(), second.output()])
     expect(text).not.toContain(idToken.slice(0, 80));
 
-  // A session as earlier versions stored it, with the ID token in a cookie.
-  const [{ basis, until }] = JSON.parse(stored);
-  const person = JSON.stringify({ name: "old", role: "viewer", clusters: null, patterns: null });
-  await query(
-    database,
-    `INSERT INTO ${table?.name} (id, until, basis, person) VALUES (encode(sha256('old'), 'hex'), ${until}, '${basis}', '${person}')`,
-  );
-  const old = { cookie: `redlock_session=old; redlock_id_token=${idToken}` };
-  expect((await fetch(`${url}/api/v1/me`, { headers: old })).status).toBe(200);
-  const oldLogout = await fetch(`${url}/api/v1/session`, { method: "DELETE", headers: old });
-  expect((await oldLogout.json()).data).toBe(page.href);
-
   expect(first.output()).toContain("gives the viewer role to every account");
 });

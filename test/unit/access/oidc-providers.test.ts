@@ -66,7 +66,7 @@ async function logIn(mock: Mock) {
   nonce = begun.attempt.nonce;
   const user = await provider.finish(new URL(`${RETURN_TO}?code=1&state=${begun.attempt.state}`), begun.attempt);
   if ("problem" in user) return user;
-  const logout = new URL((await provider.logoutPage(user.idToken ?? null, RETURN_TO)) ?? "");
+  const logout = new URL((await provider.logoutPage(user.idToken ?? "", RETURN_TO)) ?? "");
   return {
     role: findRights(user, settings.roles)?.role ?? null,
     name: user.name,

@@ -44,9 +44,9 @@ test.each([true, false])("a refused force-expire gives only the reason (dry run:
 
 test.each([
   ["never", "--holder 1c77d0ab --reason crashed"],
-  ["17", "--holder 1c77d0ab --expiry 17 --hold 1c77d0ab-0f0f0f0f-5-17-n-w --reason crashed --yes"],
+  ["17", "--holder 1c77d0ab --expiry 17 --hold 1c77d0ab-0f0f0f0f.c.0f0f0f0fw0-5-17-w --reason crashed --yes"],
 ])("the emergency command for a key with the expiry %s has %s", (expiry, flags) => {
-  const holdId = `1c77d0ab-0f0f0f0f-5-${expiry}-n-w`;
+  const holdId = `1c77d0ab-0f0f0f0f.c.0f0f0f0fw0-5-${expiry}-w`;
   const request = { resource: "lock:job", fingerprint: "1c77d0ab", reason: "crashed", expiry, holdId };
   const { details } = offerEmergencyCommand(
     new AppError("record_unavailable", "Down."),

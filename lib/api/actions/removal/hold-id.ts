@@ -3,8 +3,7 @@
 //     FINGERPRINT-CLOCK.ORIGIN.NODE….NODE-AT-TIME…-TIME-w
 //
 // A NODE is a node's name and then `s` for spared, `u` for unread, or for shown `w` (watched) or `p` (not watched) and
-// the index of its TIME, if that was read. The nodes are in the second part, which released command lines do not parse.
-// An ID of version 0.11 lists spared and unread nodes after `-n`, and an earlier one lists none.
+// the index of its TIME, if that was read.
 
 import * as z from "zod";
 import { fingerprintOf } from "@/lib/engine/redis";
@@ -36,7 +35,7 @@ export const holdIdSchema = z
   .string()
   .max(HOLD_ID_LENGTH_MAX)
   .regex(
-    /^[0-9a-f]{8}-[0-9a-f]{8}(\.[cd](\.[0-9a-f]{8}([su]|[wp]\d{0,2}))+)?-\d{1,16}(-(never|\d{1,16}))*(-n(-[us][0-9a-f]{8})*)?(-w)?$/,
+    /^[0-9a-f]{8}-[0-9a-f]{8}\.[cd](\.[0-9a-f]{8}([su]|[wp]\d{0,2}))+-\d{1,16}(-(never|\d{1,16}))*(-w)?$/,
     "the holdId that a dry run returned",
   )
   .optional()
@@ -62,8 +61,7 @@ export function parseHoldId(holdId: string): PreviewedHold {
   const [fingerprint = "", records = "", at, ...rest] = holdId.split("-");
   const [clock = "", origin, ...named] = records.split(".");
   const times = rest.filter((part) => /^(never|\d+)$/.test(part)).map(parseTime);
-  const released = rest.flatMap((part) => (/^[us]/.test(part) ? part.slice(1) + part[0] : []));
-  const nodes = [...named, ...released].map((part): [string, PreviewedNode] => {
+  const nodes = named.map((part): [string, PreviewedNode] => {
     const [name, mark, index] = [part.slice(0, NAME_LENGTH), part[NAME_LENGTH], part.slice(NAME_LENGTH + 1)];
     if (mark === "s" || mark === "u") return [name, { kind: mark === "s" ? "spared" : "unread" }];
     return [name, { kind: "shown", expiries: times.filter((_, each) => `${each}` === index), isWatched: mark === "w" }];
@@ -79,7 +77,7 @@ export function parseHoldId(holdId: string): PreviewedHold {
   };
 }
 
-/** A node that the ID does not name, as in a released ID or under another name, may have any of its expiry times. */
+/** A node that the ID does not name, such as one that has another name here, may have any of its expiry times. */
 export function findRecord({ nodes, expiry = [], isWatched }: PreviewedHold, master: Master): PreviewedNode {
   return nodes.get(nameNode(master)) ?? { kind: "shown", expiries: expiry, isWatched };
 }

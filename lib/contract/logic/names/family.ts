@@ -209,9 +209,6 @@ export const learnedSchema = z.object({
         keepsConnections: z.boolean(),
         isConfirmed: z.boolean(),
         comparesToken: z.boolean(),
-        /** Only version 0.5 and earlier use these two, and need them. */
-        survivedIdleMs: z.number(),
-        outlastedAt: z.number().nullable(),
         /** Releases in all, and since the last one from the host that had acquired. */
         releases: z.object({ count: z.number(), sinceOwnHost: z.number() }).optional(),
         /** For each of the latest holds that outlasted its connection: how many holds have ended since. */

@@ -261,7 +261,7 @@ export function encodeListing({
   return JSON.stringify([q, exclude, family, pattern, include, verdict, certainty, layout, node, sort]);
 }
 
-export function isUnfiltered({ q, exclude, family, pattern, verdict, certainty, layout, node }: Listing): boolean {
+function isUnfiltered({ q, exclude, family, pattern, verdict, certainty, layout, node }: Listing): boolean {
   return (
     !q &&
     !exclude &&

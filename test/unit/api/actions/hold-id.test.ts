@@ -24,17 +24,8 @@ test("a hold ID carries the record of each node", () => {
   expect(parseHoldId(holdIdSchema.parse(formatHoldId(HOLD)) ?? "")).toEqual(HOLD);
 });
 
-test("the command lines of 0.10 and 0.11 find only expiry times and the watch's mark after the third part", () => {
-  expect(formatHoldId(HOLD).split("-").slice(3)).toEqual([...TIMES.map(String), "w"]);
-});
-
-test.each([
-  ["0.10", "", ["shown", "shown", "shown", "shown"]],
-  ["0.11", `-n-u${d}-s${c}`, ["shown", "shown", "spared", "unread"]],
-])("a hold ID of version %s keeps its targets", (_, nodes, kinds) => {
-  const hold = parseHoldId(holdIdSchema.parse(`0a1b2c3d-${a}-${HOLD.at}-${TIMES.join("-")}${nodes}-w`) ?? "");
-  const records = masters.map((master) => findRecord(hold, master));
-  expect(records.map(({ kind }) => kind)).toEqual(kinds);
-  expect(records[0]).toEqual({ kind: "shown", expiries: TIMES, isWatched: true });
-  expect(hold.isFromConsole).toBe(false);
+test("a node that the hold ID does not name may have any of its expiry times", () => {
+  const hold = parseHoldId(formatHoldId({ ...HOLD, nodes: new Map([["00000000", { kind: "spared" }]]) }));
+  for (const master of masters)
+    expect(findRecord(hold, master)).toEqual({ kind: "shown", expiries: TIMES, isWatched: true });
 });

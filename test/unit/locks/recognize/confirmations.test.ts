@@ -118,14 +118,15 @@ test("a rule confirms or hides a key until it is deleted", () => {
   expect(read.holds().map(({ end }) => end)).not.toContain("released");
 });
 
-test("what version 0.5 stored of a family's traces is kept, except its week-long exception, and stays readable for it", () => {
-  const stored = { keepsConnections: true, isConfirmed: true, comparesToken: true, survivedIdleMs: 40_000 };
+test("what version 0.5 stored of a family's traces is kept, except its week-long exception", () => {
+  const stored = { keepsConnections: true, isConfirmed: true, comparesToken: true };
   const records = new FamilyRecords();
-  records.restore({ traced: [{ ...stored, name: "invoice:*", outlastedAt: Date.now() }] });
+  const traced = [{ ...stored, name: "invoice:*", survivedIdleMs: 40_000, outlastedAt: Date.now() }];
+  records.restore({ traced });
   expect(records.findHabits({ resource: "invoice:7", purpose: "mutex" })).toMatchObject({
     keepsConnections: "yes",
     isConfirmed: true,
     isReleasedElsewhere: false,
   });
-  expect(records.toStored().traced).toMatchObject([{ ...stored, survivedIdleMs: 0, outlastedAt: null }]);
+  expect(records.toStored().traced).toMatchObject([stored]);
 });
