@@ -18,26 +18,6 @@ const STATIC_HEADERS = [
   { key: "referrer-policy", value: "no-referrer" },
 ];
 
-/** The pages Audit and Incidents are a part of History now. Next adds the rest of the query. */
-const ACTIONS = { locks: "lock", nodes: "node,cluster", demonstration: "demonstration", lab: "lab" };
-const REDIRECTS = [
-  ...Object.entries(ACTIONS).map(([about, action]) => ({
-    source: "/audit",
-    has: [{ type: "query", key: "about", value: about }],
-    destination: `/history?range=7d&kind=action&action=${action}`,
-    permanent: false,
-  })),
-  { source: "/audit", destination: "/history?range=7d&kind=action", permanent: false },
-  { source: "/incidents", destination: "/history?range=7d", permanent: false },
-  // The address of an earlier wallboard, which screens may still open.
-  {
-    source: "/",
-    has: [{ type: "query", key: "kiosk", value: "1" }],
-    destination: "/stage?wall=1",
-    permanent: false,
-  },
-];
-
 // A build is for every path: see lib/setup/build-path.mjs. `serve` sets the variable.
 globalThis.redlockBasePath ??= "";
 const basePathIn = (phase) => (phase === PHASE_PRODUCTION_BUILD ? PLACEHOLDER : globalThis.redlockBasePath);
@@ -64,7 +44,6 @@ export default (phase) => ({
   ...(phase === PHASE_PRODUCTION_BUILD && BUILD_OPTIONS),
   // Next would otherwise search the folders above for a lock file.
   outputFileTracingRoot: import.meta.dirname,
-  redirects: () => REDIRECTS,
   instrumentationClientInject: ["./lib/web/browser/without-eval.ts"],
   headers: () => [{ source: "/:path*", headers: STATIC_HEADERS }],
   reactStrictMode: true,

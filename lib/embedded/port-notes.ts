@@ -57,7 +57,5 @@ function ownerOf(port: number): string | null {
 
 function isRunning(owner: string): boolean {
   const [pid = "", ...start] = owner.split(" ");
-  // Older versions stored the id only. Then it is another process, unless it has the id of this one, which would have stored its start time.
-  if (start.length === 0) return Number(pid) !== process.pid && startOf(Number(pid)) !== null;
   return startOf(Number(pid)) === start.join(" ");
 }

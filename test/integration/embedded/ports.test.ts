@@ -3,6 +3,7 @@ import { once } from "node:events";
 import { readlinkSync, rmSync, symlinkSync } from "node:fs";
 import { tmpdir, userInfo } from "node:os";
 import { join } from "node:path";
+import { pathToFileURL } from "node:url";
 import { afterEach, expect, test } from "vitest";
 import { reservePort } from "@/lib/embedded/port-notes";
 import { givePortBack, randomPort, takePort } from "@/lib/embedded/ports";
@@ -19,8 +20,10 @@ async function keeperOf(port: number): Promise<ChildProcess> {
     const { mkdirSync, symlinkSync } = require("node:fs");
     const folder = require("node:path").join(require("node:os").tmpdir(), "redlock-console-ports-" + process.getuid());
     mkdirSync(folder, { recursive: true });
-    symlinkSync(String(process.pid), folder + "/${port}");
-    console.log("kept");
+    import("${pathToFileURL("lib/embedded/process-start.mjs")}").then(({ startOf }) => {
+      symlinkSync(process.pid + " " + startOf(process.pid), folder + "/${port}");
+      console.log("kept");
+    });
     setInterval(() => {}, 1000);`;
   const other = spawn(process.execPath, ["-e", program], { stdio: ["ignore", "pipe", "inherit"] });
   others.push(other);
@@ -46,12 +49,10 @@ test("a port that an earlier process with our process id kept is free: a contain
   const port = await takePort(randomPort());
   const note = join(tmpdir(), `redlock-console-ports-${userInfo().uid}`, String(port));
   const ours = readlinkSync(note);
-  for (const earlier of [String(process.pid), `${process.pid} 1`]) {
-    rmSync(note);
-    symlinkSync(earlier, note);
-    expect(reservePort(port)).toBe(true);
-    expect(readlinkSync(note)).toBe(ours);
-  }
+  rmSync(note);
+  symlinkSync(`${process.pid} 1`, note);
+  expect(reservePort(port)).toBe(true);
+  expect(readlinkSync(note)).toBe(ours);
   givePortBack(port);
 });
 

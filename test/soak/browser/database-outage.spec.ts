@@ -229,7 +229,7 @@ test("pages, alerts, audit log and history survive the loss of the database, a c
       expect(data?.quorum.filter(({ voting }) => voting === null)).toEqual([]);
     }).toPass({ timeout: 30_000 }));
 
-  await visit(["/", "/history", "/audit"]);
+  await visit(["/", "/history", "/history?range=7d&kind=action"]);
   expect(await alertmanager.alerts()).toEqual([]);
   expect(pageFaults).toEqual([]);
   expect(traffic.replies.filter(({ status }) => status === 500)).toEqual([]);

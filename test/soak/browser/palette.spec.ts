@@ -93,9 +93,7 @@ test("the header names the zone, and a link shows times in UTC to everybody", as
 });
 
 test("the wallboard shows and cannot change anything, hides the pointer, and is left with Escape", async ({ page }) => {
-  // An earlier address, which screens may still open.
-  await page.goto(`${running.url}/?kiosk=1`);
-  await expect(page).toHaveURL(/\/stage\?.*wall=1/);
+  await page.goto(`${running.url}/stage?wall=1`);
   await expect(page.getByRole("navigation")).toHaveCount(0);
   await expect(page.getByRole("button", { name: /demonstration/i })).toHaveCount(0);
   await expect(page.getByRole("heading", { level: 1 })).toHaveText("1 issue");

@@ -31,7 +31,7 @@ test("what is done on one console appears on the open pages of the other", async
   const [first, second] = consoles;
   const record = await desk.context().newPage();
   await openPage(desk, second?.url ?? "");
-  await openPage(record, `${second?.url}/audit`);
+  await openPage(record, `${second?.url}/history?range=7d&kind=action`);
   await first?.send("POST", "/api/v1/locks", { resources: ["orders:42"], ttlMs: 600_000 });
   const held = await first?.lock("orders%3A42");
   const body = { fingerprint: held?.holder?.fingerprint, reason: "its worker is gone" };

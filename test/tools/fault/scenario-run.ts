@@ -1,7 +1,6 @@
 import { join } from "node:path";
 import { buildServerShim } from "@/lib/embedded";
 import { CLIENTS, type ClientKind } from "./clients";
-import { FORMER_NAMES } from "./former-names";
 import type { Scenario, ScenarioOutcome } from "./scenario";
 import { type PlaySetup, play } from "./scenario-stage";
 import { CLOCK_SCENARIOS } from "./scenarios/clock";
@@ -47,8 +46,7 @@ export interface ScenarioRequest extends Omit<PlaySetup, "onGrant" | "shim"> {
 export async function runScenarios(
   request: ScenarioRequest,
 ): Promise<{ readonly cells: readonly ScenarioCell[]; readonly grants: number }> {
-  const wanted = FORMER_NAMES[request.scenario] ?? request.scenario;
-  const scenarios = SCENARIOS.filter(({ name }) => wanted === "all" || wanted === name);
+  const scenarios = SCENARIOS.filter(({ name }) => request.scenario === "all" || request.scenario === name);
   if (scenarios.length === 0) {
     throw new RangeError(`--scenario must be all or one of: ${SCENARIOS.map(({ name }) => name).join("; ")}`);
   }

@@ -16,7 +16,7 @@ export interface SearchWord {
 const WORDS = /([a-z-]+:)?"([^"]*)"?|(\S+)/gi;
 const QUALIFIED = /^([a-z-]+[:<>])(.+)$/i;
 /** Verdicts of two words, as the page shows them: `verdict:at risk` is one word without quotes, too. */
-const SPACED_VERDICT = /(?<=(?:^|\s)verdict:\S*)(?:at (?=risk\b)|possibly (?=held\b)|cannot (?=tell\b))/gi;
+const SPACED_VERDICT = /(?<=(?:^|\s)verdict:\S*)(?:at (?=risk\b)|possibly (?=held\b))/gi;
 
 /** The words of a search text; a value may be in quotes, to hold spaces. */
 export function searchWords(text: string): readonly SearchWord[] {
@@ -34,7 +34,7 @@ function joinLabels(text: string): string {
 
 /** As `WORDS`, but a comma also ends a term, except in quotes, in brackets and between verdicts. */
 const TERMS = new RegExp(
-  String.raw`(?:[a-z-]+:)?"[^"]*"?|verdict:[\w-]+(?:,(?:${VERDICTS.join("|").replaceAll("_", "[-_]")}|unknown|cannot_tell)(?![^\s,]))+|(?:\[[^\s\]]*\]|[^\s,])+`,
+  String.raw`(?:[a-z-]+:)?"[^"]*"?|verdict:[\w-]+(?:,(?:${VERDICTS.join("|").replaceAll("_", "[-_]")}|unknown)(?![^\s,]))+|(?:\[[^\s\]]*\]|[^\s,])+`,
   "gi",
 );
 
@@ -111,8 +111,8 @@ export function isFilterWord({ text, isQuoted }: SearchWord): boolean {
 /** Words of a list of values as the API spells them: `At Risk, held` is `at_risk` and `held`. */
 export function spelledValues(value: string): readonly string[] {
   const spelled = value.split(",").map((one) => one.trim().toLowerCase().replaceAll(/[\s-]/g, "_"));
-  // The pages show `possibly_held` as "unknown"; saved links may have "cannot tell".
-  return spelled.map((one) => (one === "unknown" || one === "cannot_tell" ? "possibly_held" : one));
+  // The pages show `possibly_held` as "unknown".
+  return spelled.map((one) => (one === "unknown" ? "possibly_held" : one));
 }
 
 /** The node with this name; otherwise the only one with this name in other letter case. */
