@@ -8,7 +8,6 @@ import { Clocks } from "./guard/clocks";
 import { checkGuard, Guard, isFullMode, memberOf } from "./guard/guard";
 import { ServerIds } from "./guard/server-ids";
 import { quitClient } from "./quit-client";
-import { warnSelectedDatabase } from "./selected-database";
 import type { RedlockSettings } from "./settings";
 
 /** How long the first call waits for connections, milliseconds. */
@@ -160,7 +159,6 @@ function readStatus(node: GivenNode): NodeStatus {
 
 function selectTarget({ target }: ClientLink, database: number | undefined): Target {
   if (target.kind === "cluster" || database === undefined || database === target.database) return target;
-  warnSelectedDatabase(target.address, target.database, database);
   return withDatabase(target, database);
 }
 

@@ -119,16 +119,3 @@ function warnUnknownDatabase(): void {
     { code: "REDLOCK_DATABASE_UNKNOWN" },
   );
 }
-
-const warnedMoves = new Set<string>();
-
-/** Warns once per process, server and database. */
-export function warnSelectedDatabase(address: string, configured: number, selected: number): void {
-  const message =
-    `Redlock locks in database ${selected} of ${address}, which its client chose with select(). ` +
-    `Earlier versions of this engine (not node-redlock) locked in database ${configured} and do not exclude this one: if any are running, stop them and wait out their TTLs. ` +
-    "Set the database in the client's options to remove this warning.";
-  if (warnedMoves.has(message)) return;
-  warnedMoves.add(message);
-  process.emitWarning(message, { code: "REDLOCK_DATABASE_SELECTED" });
-}

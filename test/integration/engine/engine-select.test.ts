@@ -3,7 +3,7 @@ import { Redis as Redis5 } from "ioredis-5";
 import { createClient } from "redis";
 import { createClient as createClient4 } from "redis-4";
 import { createClient as createClient6 } from "redis-6";
-import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from "vitest";
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { type GivenClient, Redlock } from "@/lib/engine/redis";
 import { startRedisServers, type TestServers } from "../../support/servers/redis-server";
 
@@ -62,15 +62,4 @@ describe.each<[string, () => Promise<Client>]>([
     expect((await first.release()).kind).toBe("released");
     expect(await client.get("r")).toBe(second.value);
   });
-});
-
-test("warns once that earlier versions locked in another database", async () => {
-  const warn = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
-  onTestFinished(() => warn.mockRestore());
-  const client = new Redis({ port });
-  await client.select(7);
-  createRedlock(client);
-  createRedlock(client);
-  createRedlock(new Redis({ port, db: 8 }));
-  expect(warn.mock.calls).toEqual([[expect.stringContaining("database 7"), { code: "REDLOCK_DATABASE_SELECTED" }]]);
 });
