@@ -1,6 +1,7 @@
 // Reads the files that a node's URL names. The settings do that to check them, and the engine for each connection, since they are replaced while a
 // program runs.
 
+import { isUtf8 } from "node:buffer";
 import { X509Certificate } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { homedir } from "node:os";
@@ -91,33 +92,17 @@ export function describeFileError(error: unknown): string {
   return code in FILE_ERRORS ? `${code}: ${FILE_ERRORS[code]}` : code;
 }
 
-/** Byte-order marks, which editors on Windows and PowerShell write. */
-const MARKS = [
-  { bytes: [0xff, 0xfe], encoding: "utf-16le" },
-  { bytes: [0xfe, 0xff], encoding: "utf-16be" },
-];
-
 /**
- * The text of a file in UTF-8, or in UTF-16 with a byte-order mark.
+ * The text of a file in UTF-8, without a byte-order mark.
  *
  * @param path `~/` stands for the home folder
  * @throws when it cannot be read, or is in another encoding
  */
 export function readTextFile(path: string): string {
   const content = readFileSync(inHome(path));
-  const mark = MARKS.find(({ bytes }) => bytes.every((byte, index) => content[index] === byte));
-  const text = decode(content, mark?.encoding ?? "utf-8");
-  // UTF-16 without a mark decodes as UTF-8, with a NUL beside each letter.
-  if (text === null || text.includes("\0")) throw new Error("save it as UTF-8");
-  return text;
-}
-
-function decode(content: Buffer, encoding: string): string | null {
-  try {
-    return new TextDecoder(encoding, { fatal: true }).decode(content);
-  } catch {
-    return null; // Another encoding.
-  }
+  // UTF-16 without a byte-order mark is valid UTF-8, with a NUL beside each letter.
+  if (!isUtf8(content) || content.includes(0)) throw new Error("save it as UTF-8");
+  return new TextDecoder().decode(content);
 }
 
 /** A path with `~` replaced by the home folder, as a shell does. Shells do not do that within quotes, in files or in compose lists. */

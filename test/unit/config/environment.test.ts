@@ -94,8 +94,6 @@ describe("the environment", () => {
   test.each([
     ["UTF-8", (text: string) => Buffer.from(text)],
     ["UTF-8 with a byte-order mark", (text: string) => Buffer.from(`\ufeff${text}`)],
-    ["UTF-16, as PowerShell writes it", (text: string) => Buffer.from(`\ufeff${text}`, "utf16le")],
-    ["UTF-16 the other way round", (text: string) => Buffer.from(`\ufeff${text}`, "utf16le").swap16()],
   ])("reads files in %s", (_, encode) => {
     const folder = mkdtempSync(join(tmpdir(), "redlock-files-"));
     const [nodes, layouts] = [join(folder, "nodes.txt"), join(folder, "layouts.json")];

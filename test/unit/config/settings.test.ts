@@ -69,9 +69,9 @@ describe("`.env`", () => {
     expect(read()).toMatchObject({ errors: [], config: { nodes: ["redis://:a$b@a"] } });
   });
 
-  test("may be UTF-16", () => {
+  test("in UTF-16 is refused, with the fix", () => {
     write(Buffer.from(`\ufeffREDLOCK_NODES=${list}\r\n`, "utf16le"));
-    expect(read().config.nodes).toEqual(THREE);
+    expect(read().errors).toEqual([expect.stringContaining("save it as UTF-8")]);
   });
 
   test.each([
