@@ -1,5 +1,6 @@
 // The names of a setting: environment variable, flag, and field of a cluster.
 
+import { editsBetween } from "@/lib/engine/core";
 import type { Variables } from "./setting";
 import { SETTINGS } from "./table";
 
@@ -64,21 +65,7 @@ export function unknownNames(env: Variables): string[] {
 
 /** The most similar of `names`. */
 export function nearest(name: string, names: readonly string[]): string {
-  const ranked = names.map((known) => ({ known, distance: editDistance(name, known) }));
+  const ranked = names.map((known) => ({ known, distance: editsBetween(name, known) }));
   ranked.sort((a, b) => a.distance - b.distance);
   return ranked[0]?.known ?? name;
-}
-
-/** Levenshtein distance. */
-function editDistance(from: string, to: string): number {
-  let row = Array.from({ length: to.length + 1 }, (_, column) => column);
-  for (let line = 1; line <= from.length; line += 1) {
-    const next = [line];
-    for (let column = 1; column <= to.length; column += 1) {
-      const replaced = (row[column - 1] ?? 0) + (from[line - 1] === to[column - 1] ? 0 : 1);
-      next.push(Math.min(replaced, (row[column] ?? 0) + 1, (next[column - 1] ?? 0) + 1));
-    }
-    row = next;
-  }
-  return row[to.length] ?? 0;
 }

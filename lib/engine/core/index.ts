@@ -29,7 +29,7 @@ export type { Inspection, LockHolder } from "./inspect";
 export { linkSignals, withLinkedSignal } from "./linked-signal";
 export type { LockSignal, LockTransfer } from "./lock";
 export { Lock } from "./lock";
-export { nearestName } from "./near-names";
+export { editsBetween } from "./near-names";
 export { type CallSettings, GUARDED_TTL_MS, type Resources, type Settings, TTL_MS_MAX, TTL_MS_MIN } from "./options";
 export type * from "./outcomes";
 export { quorumWaitMs } from "./poll";

@@ -20,11 +20,11 @@ export function nearestName(given: string, names: readonly string[], { includesS
 }
 
 /** Levenshtein distance. */
-function editsBetween(a: string, b: string): number {
+export function editsBetween(a: string, b: string): number {
   let row = Array.from({ length: b.length + 1 }, (_, index) => index);
-  for (const [rowIndex, letter] of [...a].entries()) {
+  for (const [rowIndex, letter] of a.split("").entries()) {
     const next = [rowIndex + 1];
-    for (const [index, other] of [...b].entries()) {
+    for (const [index, other] of b.split("").entries()) {
       const replaced = (row[index] ?? 0) + (letter === other ? 0 : 1);
       next.push(Math.min(replaced, (row[index + 1] ?? 0) + 1, (next[index] ?? 0) + 1));
     }
