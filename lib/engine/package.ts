@@ -28,7 +28,6 @@ export type {
   UsingOutcome,
 } from "@/lib/engine/core";
 export {
-  describeBallots,
   ExecutionError,
   Lock,
   LockLostError,

@@ -10,7 +10,6 @@ export type { RedlockDiagnostics } from "./diagnostics";
 export { formatCountdown, formatDuration } from "./duration";
 export type { EngineEvent, EngineOptions } from "./engine";
 export {
-  describeBallots,
   describeQuarantine,
   describeRefusal,
   describeVote,

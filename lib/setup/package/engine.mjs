@@ -10,7 +10,7 @@ import { SetupError } from "../sentences.mjs";
 /** Entry files by the names under which programs import them. */
 const ENTRIES = {
   index: "lib/engine/package.ts",
-  testing: "lib/engine/testing/index.ts",
+  testing: "lib/engine/testing/package.ts",
   compat: "lib/engine/compat/index.ts",
 };
 

@@ -1,7 +1,7 @@
 import { expect, onTestFinished, test } from "vitest";
 import * as compat from "@/lib/engine/compat";
 import * as entry from "@/lib/engine/package";
-import * as testing from "@/lib/engine/testing";
+import * as testing from "@/lib/engine/testing/package";
 import { LAST_RELEASE, readRecording } from "../../support/released";
 import { listExpected } from "../../support/released-changes";
 import { loadReleasedEngine } from "../../support/released-engine";

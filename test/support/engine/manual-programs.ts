@@ -44,7 +44,7 @@ export async function compileManual(urls: readonly string[]): Promise<ManualProg
     logLevel: "error",
     resolve: {
       alias: [
-        { find: /^redlock-console\/testing$/, replacement: `${root}/lib/engine/testing/index.ts` },
+        { find: /^redlock-console\/testing$/, replacement: `${root}/lib/engine/testing/package.ts` },
         { find: /^redlock-console$/, replacement: `${root}/lib/engine/package.ts` },
         { find: /^@(?=\/)/, replacement: root },
       ],
