@@ -84,12 +84,7 @@ export const trace: Command = {
     if (resource === null) session.check("POST /trace", []);
     else session.check("POST /locks/{id}/trace", [resource]);
     output.note(COST);
-    // An older console names no nodes, and traces one.
-    const { warnings, nodes = [], downNodes = [], obstacle } = await session.call("GET /trace", { signal });
-    if (resource !== null && nodes.length === 0 && (node !== undefined || isForced))
-      throw new UsageError(
-        "This console is too old to choose the nodes of a trace. Upgrade it, or connect directly with --nodes.",
-      );
+    const { warnings, nodes, downNodes, obstacle } = await session.call("GET /trace", { signal });
     const wantsAll = resource !== null && nodes.length > 1 && node === undefined && (isForced || !untilHolder);
     const coversAll = wantsAll && (isForced || !obstacle);
     if (coversAll) output.note(plain(describeTraceScope(nodes, downNodes)));
@@ -128,7 +123,7 @@ export const trace: Command = {
     const connection = lock === null ? undefined : (lock.holder?.connection ?? null);
     const rising = await formatRising(listOtherRising(answer), session);
     const joined = "clients" in answer && coversAll && answer.joined?.clients.length ? answer.joined : null;
-    const isEmpty = "clients" in answer && answer.clients.length === 0 && !answer.commands?.length && joined === null;
+    const isEmpty = "clients" in answer && answer.clients.length === 0 && !answer.commands.length && joined === null;
     // The trace has ended at once, so it says nothing about the key's use.
     const wasHolderKnown = isEmpty && Boolean(connection);
     const isVerbose = values.verbose === true;
@@ -208,8 +203,7 @@ function describeFinding({ holder, verdict }: LockDetail): string {
 function printTrace(trace: Trace, printer: TracePrinter, isVerbose: boolean, output: Arguments["output"]): void {
   if (countTracedNodes(trace) > 1 && trace.commands.length > 0)
     output.print(plain(`${describeNodeCommands(nameServer(trace))}:`));
-  // An older console's answer has no commands.
-  if (Object.hasOwn(trace, "commands")) printer.finish(trace);
+  printer.finish(trace);
   const answer = readTraceAnswer(trace);
   const similar = (trace.otherTraffic?.similarKeys ?? []).map((name) => `  ${formatName(name)}`);
   const roles = answer.summary === null && !isVerbose ? [] : formatRoles(trace);
@@ -217,7 +211,7 @@ function printTrace(trace: Trace, printer: TracePrinter, isVerbose: boolean, out
     trace.clients.length === 0
       ? [describeEmptyTrace(trace), ...similar, ...formatTraceAnswer({ ...answer, summary: null }, isVerbose)]
       : [...formatTraceAnswer(answer, isVerbose), ...roles];
-  if ((trace.clients.length > 0 || trace.commands?.length > 0) && lines.length > 0) output.print("");
+  if ((trace.clients.length > 0 || trace.commands.length > 0) && lines.length > 0) output.print("");
   for (const line of lines) output.print(plain(line));
 }
 

@@ -38,8 +38,7 @@ export async function traceLock(
   const refusal = await findChangeRefusal(session, "POST /locks/{id}/trace", [resource]);
   if (refusal !== null) return skip(refusal);
   try {
-    // An older console names no nodes, and traces one.
-    const { warnings, nodes = [] } = await session.call("GET /trace", { signal });
+    const { warnings, nodes } = await session.call("GET /trace", { signal });
     if (warnings.length > 0) return skip(`${warnings.join(" ")} To accept that risk, run trace.`);
     output.note(`Tracing for ${time(durationMs)}.`);
     const body = { durationMs, allNodes: nodes.length > 1 ? ("if_safe" as const) : undefined };

@@ -1,19 +1,14 @@
 // Reads a key's value, and words it for `show` and `why`.
 
-import { AppError, hasCredentials, type KeyValue, type LockDetail, listValueGaps } from "@/lib/contract";
-import { UsageError, type Values } from "../command";
+import { hasCredentials, type KeyValue, type LockDetail, listValueGaps } from "@/lib/contract";
+import type { Values } from "../command";
 import type { Session } from "../session";
 import { SHORT_VALUE_LENGTH, showsValueByDefault } from "./value-default";
 
 const CHANGED = "its key changed meanwhile; show --value prints the present one";
 
-export async function readValue({ id }: LockDetail, session: Session): Promise<KeyValue> {
-  try {
-    return await session.call("POST /locks/{id}/value", { params: { id } });
-  } catch (error) {
-    if (!AppError.is(error) || error.code !== "not_found") throw error;
-    throw new UsageError("This console is too old to show values. Upgrade it, or connect directly with --nodes.");
-  }
+export function readValue({ id }: LockDetail, session: Session): Promise<KeyValue> {
+  return session.call("POST /locks/{id}/value", { params: { id } });
 }
 
 /** The value that `why` prints: any with `--value`, and otherwise a lock's short one. */

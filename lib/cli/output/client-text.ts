@@ -5,7 +5,6 @@ import {
   isImpliedIntent,
   type LockDetail,
   type LockHolding,
-  summarizeConnection,
 } from "@/lib/contract";
 import { formatName } from "../resource";
 import { plain, table, time } from "./text";
@@ -34,13 +33,9 @@ export function formatHolding(
     .join(", ");
 }
 
-/** What the holder reports and waits for. The facts name it, except those of a console before 0.7. */
+/** What the holder reports and waits for. The facts name it. */
 export function describeHolderProcess(lock: LockDetail): string[] {
-  const { client, connection } = (lock.facts === undefined && lock.holder) || {};
-  const lines = [
-    client ? `Held by ${formatClient(client)}` : [],
-    connection ? summarizeConnection(connection) : [],
-  ].flat();
+  const lines: string[] = [];
   const holding =
     lock.holding && formatHolding({ ...lock.holding, acquiredAt: null }, lock.holder?.client, lock.readAt);
   if (holding) lines.push(`The holder reports: ${holding}`);

@@ -37,7 +37,7 @@ const UNKNOWN_NAMES: Partial<Record<keyof KeyFacts, string>> = {
 /** One row for each known fact, and one for all unknown ones. */
 export function describeFacts(lock: LockDetail, options: FactOptions = {}): string[] {
   const { facts } = lock;
-  if (facts === undefined) return options.value ? [`Value: ${options.value}`] : [];
+  if (facts === undefined) return [];
   const shown = KEY_FACT_LABELS.filter(
     ([name]) => name !== "value" && (options.isVerbose || applies(name, lock, options)),
   );

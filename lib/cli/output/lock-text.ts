@@ -102,8 +102,7 @@ export function describeAdvice(lock: LockDetail, scope: Scope | null): string[] 
 export function describeNextStep(lock: LockDetail, scope: Scope | null): string[] {
   const { advice } = lock;
   if (advisesOnlyFix(lock)) return ["Advice: Apply the fix above."];
-  // An older console sends no next step.
-  if (advice.steps === undefined || advice.nextStep === undefined) return describeAdvice(lock, scope);
+  if (advice.steps === undefined) return describeAdvice(lock, scope);
   const hasSummary = advice.action !== "none" || lock.purpose !== "mutex";
   const label = labelAdvice(advice, lock);
   return [`Advice: ${label === null ? "" : `${label}. `}${formatNextStep(advice, hasSummary)}`];

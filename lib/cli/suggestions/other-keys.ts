@@ -23,7 +23,7 @@ const OTHER_TOKENS = {
   other: "another token",
 } as const;
 
-/** The fields of the request that limit it to some keys. They are left out unless given, since older consoles reject them. */
+/** The fields of the request that limit it to some keys. */
 export function readScope({ "old-keys-only": isOld, "only-nodes": names }: Values): {
   readonly oldKeysOnly?: true;
   readonly nodes?: string[];

@@ -2,6 +2,7 @@ import * as z from "zod";
 import { SESSION_COOKIE, setCookie } from "@/lib/access";
 import { type ConsoleContext, ENDPOINTS } from "@/lib/api/actions";
 import {
+  API_REVISION,
   AppError,
   credentialsSchema,
   endpoint,
@@ -97,5 +98,5 @@ function meOf(person: Person): Me {
     const needed = neededRole(each);
     return needed === "anyone" || hasRole(person, needed);
   });
-  return { name, role, permissions: permitted.map((each) => each.name), patterns, clusters };
+  return { name, role, permissions: permitted.map((each) => each.name), patterns, clusters, apiRevision: API_REVISION };
 }

@@ -6,6 +6,7 @@ import { createServer, type RequestListener, type Server } from "node:http";
 import { createServer as createTlsServer } from "node:https";
 import type { AddressInfo } from "node:net";
 import { afterAll, afterEach, beforeAll, expect, onTestFinished, test } from "vitest";
+import { API_REVISION } from "@/lib/contract";
 import { type CommandLine, makeCommandLine } from "../../support/console/command-line";
 import { clusterOf, HELD_SPECS, lockList, lockView, scanOf } from "../../support/fakes/view-fixtures";
 import { Authority } from "../../support/servers/certificates";
@@ -22,8 +23,9 @@ afterEach(async () => expect(await cli.servers[0]?.client.exists("job")).toBe(0)
 
 const HTML = { "content-type": "text/html" };
 const JSON_TYPE = { "content-type": "application/json" };
+const ME = { name: "ann", role: "admin", permissions: [], patterns: null, clusters: null };
 const ANSWERS: Record<string, object> = {
-  "/api/v1/me": { name: "ann", role: "admin", permissions: [], patterns: null, clusters: null },
+  "/api/v1/me": { ...ME, apiRevision: API_REVISION },
   "/api/v1/clusters": { clusters: [{ id: "main" }] },
 };
 
@@ -82,6 +84,16 @@ test.each(
     err: expect.stringMatching(message),
   });
   expect(methods).toEqual(["GET"]);
+});
+
+test("an older console is refused before any change is sent", async () => {
+  const { url, methods } = await serve((request, response) => {
+    const data = request.url === "/api/v1/me" ? ME : ANSWERS[request.url ?? ""];
+    response.writeHead(200, JSON_TYPE).end(JSON.stringify({ data }));
+  });
+  const { code, err } = await cli.run(["acquire", "job", "--url", url]);
+  expect([code, err]).toEqual([2, expect.stringContaining("is older than this command")]);
+  expect(methods).toEqual(["GET", "GET"]);
 });
 
 test("a closed port, an invalid URL and an invalid token exit with 2, and no secret is repeated", async () => {

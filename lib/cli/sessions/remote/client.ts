@@ -13,7 +13,6 @@ import {
 import { linkSignals } from "@/lib/engine/core";
 import { createOutboundFetch } from "@/lib/server";
 import { ConsoleError, explainOtherResponse, explainRefusal, explainTransportError } from "./failures";
-import { addGaps } from "./older-console";
 
 const READ_TIMEOUT_MS = 15_000;
 const CHANGE_TIMEOUT_MS = 30_000;
@@ -115,7 +114,7 @@ export class ConsoleClient {
         deadline.restart();
         parser.feed(decoder.decode(chunk, { stream: true }));
         for (const { event, data } of received.splice(0))
-          yield { name: event, data: addGaps(JSON.parse(data)) } as NamedEvent<StreamEvents>;
+          yield { name: event, data: JSON.parse(data) } as NamedEvent<StreamEvents>;
       }
     } catch (error) {
       throw explainTransportError(error, this.#url);
@@ -156,7 +155,7 @@ export class ConsoleClient {
     });
     const envelope = envelopeSchema.safeParse(json).data;
     if (envelope === undefined || "data" in envelope !== response.ok) throw explainOtherResponse(response, this.#url);
-    return "data" in envelope ? { ...envelope, data: addGaps(envelope.data) } : envelope;
+    return envelope;
   }
 }
 

@@ -1,7 +1,7 @@
 import * as z from "zod";
 import { type Call, checkNames, checkPermission, createCaller, findEndpoint } from "@/lib/api/run-endpoint";
 import { readSettings } from "@/lib/config";
-import { AppError, type LockDetail, meSchema, resourceIdOf, sendInBatches } from "@/lib/contract";
+import { API_REVISION, AppError, type LockDetail, meSchema, resourceIdOf, sendInBatches } from "@/lib/contract";
 import { maskSessions } from "@/lib/locks";
 import type { Arguments, Command } from "../../command";
 import { plain } from "../../output/text";
@@ -36,6 +36,11 @@ export async function openRemoteSession(url: string, command: Command, given: Ar
   if (named?.kind === "conflict") reportConflict(named.text);
   const client = new ConsoleClient(url, config, given.signal);
   const [person, { clusters }] = await readIdentity(client, url);
+  if ((person.apiRevision ?? 0) < API_REVISION)
+    throw new ConsoleError(
+      "usage",
+      `The console at ${url} is older than this command. Upgrade it, or use the command of its version.`,
+    );
   const id = selectCluster(clusters, given.values);
   const caller = createCaller(person);
   const check: Session["check"] = (name, locks) => {

@@ -51,10 +51,8 @@ export function listOtherRising(trace: Answered & Pick<Trace, "rising">): Trace[
   return trace.rising?.filter(({ counter }) => !words.has(counter.replace("errorstat_", "")));
 }
 
-/** A console before 0.13 sends no answer, which must not read as a trace without findings. */
 export function readTraceAnswer({ answer }: Answered): TraceAnswer {
-  const warning = "This console is too old to give the trace's findings. Upgrade it, or connect directly with --nodes.";
-  return answer ?? { findings: [], summary: null, warnings: [warning], details: [] };
+  return answer ?? { findings: [], summary: null, warnings: [], details: [] };
 }
 
 export function countTracedNodes({ joined }: Pick<Trace, "joined">): number {

@@ -34,10 +34,7 @@ interface Warning {
   readonly isPrevented?: true | undefined;
 }
 
-/**
- * A preview's warnings without those that its situation states, after its findings about the servers. A console before
- * 0.10 sends no situation.
- */
+/** A preview's warnings without those that its situation states, after its findings about the servers. */
 export function listUnstatedWarnings({
   situation,
   warnings = [],

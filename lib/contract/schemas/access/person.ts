@@ -59,9 +59,17 @@ export const meSchema = z
       .readonly()
       .nullable()
       .describe("IDs of the clusters that the caller may use; null for all."),
+    apiRevision: z
+      .number()
+      .int()
+      .optional()
+      .describe("Rises when the commands begin to need a newer console. Absent before version 0.14."),
   })
   .meta({ title: "CurrentUser" });
 export type Me = z.infer<typeof meSchema>;
+
+/** Commands refuse a console with a lower one. Raise it when they rely on something that the last release lacks. */
+export const API_REVISION = 1;
 
 /** Whether the limits of a person allow it to change a lock. */
 export function mayChange({ patterns }: Pick<Person, "patterns">, resource: string): boolean {

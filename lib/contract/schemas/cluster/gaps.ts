@@ -33,10 +33,10 @@ export type ListGap = z.infer<typeof gapsSchema>[number];
 /** Normal on a large server, so they are no warning. */
 export const SLOW_SCAN_GAPS: readonly ListGap[] = ["new_families", "new_names"];
 
-/** Whether an answer has a gap other than the ignored ones. An older console sends no `gaps`, which is no all-clear. */
+/** Whether an answer has a gap other than the ignored ones. */
 export function mayLackLocks(
-  { gaps }: { readonly gaps?: readonly ListGap[] },
+  { gaps }: { readonly gaps: readonly ListGap[] },
   ignored: readonly ListGap[] = [],
 ): boolean {
-  return gaps === undefined || gaps.some((gap) => !ignored.includes(gap));
+  return gaps.some((gap) => !ignored.includes(gap));
 }

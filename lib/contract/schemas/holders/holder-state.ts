@@ -23,7 +23,7 @@ export const holderStateSchema = z
   .meta({ title: "HolderState" });
 export type HolderState = z.infer<typeof holderStateSchema>;
 
-/** Null without a holder. A console before 0.7 sends none. */
+/** Null without a holder. */
 type State = HolderState | null | undefined;
 
 export type HolderSummary = "disconnected" | "unresponsive" | "stopped_renewing" | "renewing" | "late" | "connected";

@@ -2,7 +2,6 @@ import { expect, onTestFinished, test } from "vitest";
 import { readIssues } from "@/lib/api/actions";
 import { reportGaps } from "@/lib/cli/output/gaps";
 import type { Session } from "@/lib/cli/session";
-import { addGaps } from "@/lib/cli/sessions/remote/older-console";
 import type { ListGap, Scan } from "@/lib/contract";
 import { findGaps } from "@/lib/locks/query/gaps";
 import { fakeMasters } from "../../../support/fakes/fake-master";
@@ -49,10 +48,9 @@ test("the list and the issues report the same gaps", async () => {
   await expect.poll(read).toEqual([["unchecked_node"], ["unchecked_node"]]);
 });
 
-test.each<[string, object | null, ListGap[] | undefined, boolean]>([
+test.each<[string, object | null, ListGap[], boolean]>([
   ["trusts a console without gaps", null, [], false],
   ["warns of a console's slow scan", null, ["new_names"], true],
-  ["warns of an answer without gaps", null, undefined, true],
   ["trusts its own scan, however slow", {}, ["new_names"], false],
   ["warns of a node that it could not read", {}, ["unreachable_minority"], true],
 ])("a command %s", async (_, direct, gaps, isIncomplete) => {
@@ -63,15 +61,4 @@ test.each<[string, object | null, ListGap[] | undefined, boolean]>([
     isIncomplete,
   );
   expect(notes.join().includes("incomplete")).toBe(isIncomplete);
-});
-
-test.each([
-  [true, undefined, []],
-  [false, undefined, ["unread_keys"]],
-  [true, { reason: "a large server" }, ["unread_keys"]],
-])("an older console (read: %s, slow scan: %j) has the gaps %j", (isRead, discovery, gaps) => {
-  expect(addGaps({ reading: { complete: isRead }, nodes: [{ mirror: { discovery } }] })).toMatchObject({ gaps });
-  expect(addGaps({ scan: { complete: Number(isRead), n: 1, nodes: [{ discovery }] } })).toMatchObject({
-    scan: { gaps },
-  });
 });
