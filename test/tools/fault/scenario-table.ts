@@ -56,7 +56,7 @@ export function scenarioSummary(table: string): string {
 }
 
 /**
- * Writes the table of all scenarios and clients into this folder's README.md, and its summary into docs/fault-tests.md.
+ * Writes the table of all scenarios and clients into this folder's README.md, and its summary into docs/guarantees.md.
  *
  * @throws Error when a scenario could not be played: the table would have a hole
  */
@@ -75,7 +75,7 @@ export function writeScenarioTable(root: string, cells: readonly ScenarioCell[])
   const setup = `Measured with redis-server ${serverVersion()}, ${libraries.join(", ")}:`;
   const table = scenarioTable(cells, true);
   writeMarkedText(join(root, "test/tools/fault/README.md"), { scenarios: `${setup}\n\n${table}` });
-  writeMarkedText(join(root, "docs/fault-tests.md"), { summary: scenarioSummary(table) });
+  writeMarkedText(join(root, "docs/guarantees.md"), { summary: scenarioSummary(table) });
 }
 
 function versionOf(root: string, name: string): string {

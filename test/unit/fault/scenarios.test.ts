@@ -40,7 +40,7 @@ describe("the table in test/tools/fault/README.md", () => {
   });
 
   test("adds up to its summary", () => {
-    expect(markedText(read("docs/fault-tests.md"), "summary")).toBe(scenarioSummary(table));
+    expect(markedText(read("docs/guarantees.md"), "summary")).toBe(scenarioSummary(table));
   });
 });
 
