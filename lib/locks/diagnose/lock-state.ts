@@ -40,8 +40,11 @@ export function toLockState(
   const { fingerprint } = verdict;
   const lastRenewedAt = hold.isRenewalUndated ? null : hold.lastRenewedAt;
   const keys = states.map(({ key }) => key);
+  // Node 20 is slow to add properties to an object that starts with a spread.
+  const { id, pathId } = lockIdsOf(resource);
   return {
-    ...lockIdsOf(resource),
+    id,
+    pathId,
     resource,
     readAt: context.readAt,
     layout: layout === null ? null : layoutOf(layout, verdict, known),
