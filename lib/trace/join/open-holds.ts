@@ -72,7 +72,8 @@ export class OpenHolds {
         (each) => each.at > earlier.from && listDone(each).length > 0 && compareSenders(round, each) !== "other",
       );
       const mayBePool = earlier.mayBeReleased && listDone(round).length === round.commands.size;
-      if (round.kind === "read" || hasLaterKeys || (round.kind === "release" && (mayBeCleanUp || mayBePool)))
+      const isGuessed = round.kind === "read" || earlier.sender?.doubt === "unproven";
+      if (isGuessed || hasLaterKeys || (round.kind === "release" && (mayBeCleanUp || mayBePool)))
         round.doubt = "unproven";
       return earlier;
     }
@@ -103,9 +104,7 @@ export class OpenHolds {
   /** The failed attempt after which this release comes as promptly as a clean-up would. */
   #findFailure(round: JudgedRound): JudgedRound | undefined {
     const prompt = this.#failures.filter(
-      (each) =>
-        round.at - each.at <= measureSpreadMs(each) + CLEAN_UP_MS + this.#errorMs &&
-        compareSenders(round, each) !== "other",
+      (each) => isPromptlyAfter(round, each, this.#errorMs) && compareSenders(round, each) !== "other",
     );
     return prompt.find((each) => deletesKeyOf(round, each)) ?? prompt[0];
   }
@@ -132,6 +131,10 @@ export class OpenHolds {
     if (hasExpired && round.kind === "release" && candidates.includes(before)) before.suspect ??= round;
     return hold;
   }
+}
+
+export function isPromptlyAfter(round: JudgedRound, attempt: JudgedRound, errorMs: number): boolean {
+  return round.at - attempt.at <= measureSpreadMs(attempt) + CLEAN_UP_MS + errorMs;
 }
 
 /** A client that acquires with GET and SET may have been refused by that GET, and now clean up. */

@@ -5,7 +5,7 @@ import { quorumOf } from "@/lib/engine/core";
 import { isStructured } from "../effect/mistakes";
 import { listRandomIds } from "../effect/same-holder";
 import { unescapeBytes } from "../parse/calls";
-import { followsRefusingRead, isRevocable, OpenHolds, revokeRelease } from "./open-holds";
+import { followsRefusingRead, isPromptlyAfter, isRevocable, OpenHolds, revokeRelease } from "./open-holds";
 import { findTtlMs, listDone, measureSpreadMs, type Round } from "./rounds";
 import { findFirst } from "./senders";
 import { CLOCK_ERROR_MS, INFERRED, type TimedCommand, type TimedKey } from "./timeline";
@@ -204,7 +204,13 @@ function findHold(round: JudgedRound, state: TokenState, open: OpenHolds, setup:
   if (round.kind !== "release" && round.kind !== "extension") return undefined;
   // Only a random token can follow its own release harmlessly. With any other, the client may have given up that hold
   // and been refused since, by an acquire or by the GET before a SET, so that it now cleans up.
-  const mayBeRefused = hold !== undefined && ((state.hasFailed && !isHolding) || followsRefusingRead(round, hold));
+  const before = state.rounds[state.judged - 2];
+  const followsRefusal = before?.kind === "attempt" && state.hasFailed && isPromptlyAfter(round, before, setup.errorMs);
+  const lastUse = hold?.uses.at(-1);
+  // Such an extension may have been an attempt.
+  const hasFailed = state.hasFailed || (lastUse?.outcome === "failed" && lastUse.doubt === "unproven");
+  const mayBeRefused =
+    hold !== undefined && (followsRefusal || (hasFailed && !isHolding) || followsRefusingRead(round, hold));
   const mayBeCleanUp = round.kind === "release" && hold?.isUnique === false && mayBeRefused;
   if (hold === undefined ? latest?.isUnique !== true : mayBeCleanUp) round.doubt = "unproven";
   return hold;

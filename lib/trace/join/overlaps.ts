@@ -69,7 +69,10 @@ function judgeOverlap(first: JoinedHold, second: JoinedHold, from: number): Over
   const isPartlyLost = use === undefined && first.sender === undefined && first.keys.some(({ until }) => until > from);
   if (lostTo && lostTo.at <= Math.min(from, expiredAt) && findFirst(lostTo).name !== "removal" && !isPartlyLost) {
     const isByCoHolder = lostTo.kind === "release" && lostTo.victims?.includes(first) !== true;
-    return isByCoHolder ? null : ifUsed(findFirst(lostTo).isBlind ? "overwritten" : "deleted");
+    if (isByCoHolder) return null;
+    return findFirst(lostTo).isBlind
+      ? ifUsed("overwritten")
+      : ifUsed("deleted", isUsed && !mayBeOwnKeys(lostTo, first));
   }
   if (expiredAt <= from) return ifUsed("expired");
   const nodes = new Set([...first.keys, ...second.keys].map(({ node }) => node));
@@ -102,7 +105,7 @@ export function findDeletions(rounds: readonly JudgedRound[], holds: readonly Jo
     const hold = round.victims?.[0] ?? (isSuspect ? round.hold : undefined);
     if (hold === undefined || findFirst(round).isBlind) return [];
     if (round.victims?.[0] === undefined) return { round, hold, level: "guess", variant: "late" };
-    const use = findUseAfter(hold, round.at);
+    const use = hold.uses.find((each) => each.at > round.at && isProof(each)) ?? findUseAfter(hold, round.at);
     const isLate = round.hold?.lapse !== undefined && isProof(round);
     const variant = isLate || isSuspect ? "late" : round.kind === "clean_up" ? "refused" : "other";
     const isOther = hold.sender === undefined || compareSenders(round, hold.sender) === "other";

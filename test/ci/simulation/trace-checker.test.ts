@@ -106,6 +106,10 @@ test.each([
   ["a hold from before the trace may have begun with GET and SET", 303750],
   ["a write without NX is no failed extension", 304873],
   ["the TTL of a failed attempt does not extend an old hold", 307052],
+  ["a failed attempt that looks like an extension is cleaned up, not released", 402573],
+  ["a release right after a refusal of the same name may be a clean-up", 404351],
+  ["a guessed holder of keys from before the trace proves nothing", 400423],
+  ["a deletion can let a third client in", 406891],
 ])("%s", async (_, seed) => {
   const score = await checkSeeds(seed, 1);
   expect(score.problems).toEqual([]);

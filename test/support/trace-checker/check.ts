@@ -103,14 +103,25 @@ export function checkAnswer(program: Program, truth: ReturnType<typeof readTruth
     truth.near.some(({ first, second }) => is(first, label) || is(second, label));
   const hasDone = (kind: string, label: string, victims: readonly string[] = []): boolean =>
     truth.interferences.some((each) => each.kind === kind && is(each.by, label) && isAny(each.of, victims));
+  const isSameAttempt = (one: Attempt, other: Attempt): boolean =>
+    one.client === other.client && one.sentAt === other.sentAt;
   const listNamed = (text: string): string[] => text.match(/job-\d|127\.0\.0\.\d+/g) ?? [];
 
   for (const { kind, level, text, clients: accused } of findings) {
     const [, deleter = "", victims = ""] =
       /^(.*?) deleted (?:the keys of|each other's keys)(.*?)(?:, and then|\.$)/.exec(text) ?? [];
     const isTrue = (label: string): boolean => {
-      if (kind === "deleted_by_other")
-        return hasDone("deleted", label, listNamed(victims)) && (!SAYS_OVERLAP.test(text) || hasOverlap(label));
+      if (kind === "deleted_by_other") {
+        // With "so two clients", a third client may have overlapped the deleter's victim.
+        const lost = truth.interferences.flatMap(({ kind, by, of }) => (kind === "deleted" && is(by, label) ? of : []));
+        const letOtherIn =
+          text.includes("so two clients") &&
+          truth.near.some(({ first, second }) =>
+            lost.some((each) => isSameAttempt(each, first) || isSameAttempt(each, second)),
+          );
+        const isOverlapTrue = !SAYS_OVERLAP.test(text) || hasOverlap(label) || letOtherIn;
+        return hasDone("deleted", label, listNamed(victims)) && isOverlapTrue;
+      }
       if (kind === "outlasts_ttl")
         return truth.holds.some((hold) => is(hold, label) && hold.work.until + truth.slackMs > hold.validUntil);
       if (kind === "lost_lock") return truth.holds.some((hold) => is(hold, label) && hold.failedExtensions > 0);
