@@ -13,7 +13,6 @@ import {
   type StreamEvents,
 } from "@/lib/contract";
 import { waitAtMost } from "@/lib/engine/core";
-import { batchKeys } from "@/lib/masters";
 import { SharedWork } from "./common/shared-work";
 import { Focus, type KeyTest } from "./diagnose/focus";
 import { Issues, type IssuesNow } from "./diagnose/issues/issues";
@@ -152,11 +151,10 @@ export class Inventory {
 
   /** Reads resources again at once, because the console just acted on them, and publishes the result. */
   async refresh(resources: readonly string[]): Promise<void> {
-    const kept = resources.filter((resource) => this.#parts.mirror.patterns.keeps(resource, false));
-    if (kept.length > 0) await this.#refreshTogether(kept);
+    const { mirror, assessor } = this.#parts;
+    const kept = resources.filter((resource) => mirror.patterns.keeps(resource, false));
+    if (kept.length > 0) await assessor.refresh(kept, true);
   }
-
-  readonly #refreshTogether = batchKeys((resources) => this.#parts.assessor.refresh(resources, true));
 
   /** One page of the list, after a short wait for current readings. */
   async list(query: LocksQuery, reader?: Reader): Promise<LockList> {
