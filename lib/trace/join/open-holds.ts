@@ -57,7 +57,8 @@ export class OpenHolds {
     if (live !== undefined) {
       const isSure = isCompared || compareSenders(round, live.sender ?? round) === "same";
       if (!isSure) round.doubt = "unnamed";
-      if (followsRefusingRead(round, live)) round.doubt = "unproven";
+      const followsOwnRefusal = failure !== undefined && compareSenders(round, failure) === "same";
+      if (followsOwnRefusal || followsRefusingRead(round, live)) round.doubt = "unproven";
       return isSure ? live : this.#suspect(round, live, own);
     }
     if (isCompared && values[0] === current?.value) return current;

@@ -266,7 +266,9 @@ function hasLostKeys(hold: JoinedHold | undefined, { commands }: Round, quorum: 
 /** A round without a TTL, such as SETNX before EXPIRE, is valid until too many of its keys have expired. */
 function findValidUntil(round: Round, keys: readonly TimedKey[], quorum: number): number {
   const ttlMs = findTtlMs(round) ?? NEVER;
-  if (Number.isFinite(ttlMs)) return round.at + ttlMs;
+  // The round's first command may be a refusal that belongs to an earlier attempt.
+  const times = listDone(round).map(({ at }) => at);
+  if (Number.isFinite(ttlMs)) return (times.length > 0 ? Math.min(...times) : round.at) + ttlMs;
   const ends = keys.map(({ until, isDeleted }) => (isDeleted ? NEVER : until)).sort((a, b) => b - a);
   return ends[Math.min(quorum, ends.length) - 1] ?? NEVER;
 }

@@ -102,10 +102,11 @@ export function findDeletions(rounds: readonly JudgedRound[], holds: readonly Jo
   const suspects = new Set(holds.map(({ suspect }) => suspect));
   return rounds.flatMap((round): Deletion | [] => {
     const isSuspect = suspects.has(round) && listDone(round).length > 0;
-    const hold = round.victims?.[0] ?? (isSuspect ? round.hold : undefined);
+    const findProof = ({ uses }: JoinedHold) => uses.find((each) => each.at > round.at && isProof(each));
+    const hold = round.victims?.find(findProof) ?? round.victims?.[0] ?? (isSuspect ? round.hold : undefined);
     if (hold === undefined || findFirst(round).isBlind) return [];
     if (round.victims?.[0] === undefined) return { round, hold, level: "guess", variant: "late" };
-    const use = hold.uses.find((each) => each.at > round.at && isProof(each)) ?? findUseAfter(hold, round.at);
+    const use = findProof(hold) ?? findUseAfter(hold, round.at);
     const isLate = round.hold?.lapse !== undefined && isProof(round);
     const variant = isLate || isSuspect ? "late" : round.kind === "clean_up" ? "refused" : "other";
     const isOther = hold.sender === undefined || compareSenders(round, hold.sender) === "other";

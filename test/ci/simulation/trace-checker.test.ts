@@ -110,6 +110,9 @@ test.each([
   ["a release right after a refusal of the same name may be a clean-up", 404351],
   ["a guessed holder of keys from before the trace proves nothing", 400423],
   ["a deletion can let a third client in", 406891],
+  ["of two holds that one deletion hit, the one that was still used counts", 504552],
+  ["a release right after a refusal on its connection may be a clean-up", 507315],
+  ["a TTL begins with a grant, not with an earlier refusal", 507961],
 ])("%s", async (_, seed) => {
   const score = await checkSeeds(seed, 1);
   expect(score.problems).toEqual([]);
