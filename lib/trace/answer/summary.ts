@@ -24,6 +24,9 @@ export function findDoubt({ join }: TraceFacts): string | null {
   if (doubts.includes("unnamed")) return "unnamed connections of one host cannot be told apart";
   if (open > 0) return `${countOf(open, "hold")} had no release by its holder before the next began`;
   if (doubts.length > 0) return "some commands may belong to another hold";
+  // The commands of two clients with one value can look like one slow attempt.
+  if (join.clients.some(({ rounds }) => rounds.some(({ outcome }) => outcome === "too_late")))
+    return "a slow attempt may have counted as a hold for its client";
   if (join.otherDatabases.size > 0) return "the name is also used in another database";
   return join.overlaps.length + join.deletions.length > 0 ? "a holder lost its keys, or shared the lock" : null;
 }

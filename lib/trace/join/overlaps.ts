@@ -66,7 +66,8 @@ function judgeOverlap(first: JoinedHold, second: JoinedHold, from: number): Over
   if (sharesKey) return ifUsed("shared_token", isUsed && (!first.isUnique || (first.isReleased && second.isReleased)));
   const { lostTo } = first;
   // A release would have reached its other keys too.
-  const isPartlyLost = use === undefined && first.sender === undefined && first.keys.some(({ until }) => until > from);
+  const isDeletion = lostTo !== undefined && !findFirst(lostTo).isBlind;
+  const isPartlyLost = isDeletion && !use && !first.sender && first.keys.some(({ until }) => until > from);
   if (lostTo && lostTo.at <= Math.min(from, expiredAt) && findFirst(lostTo).name !== "removal" && !isPartlyLost) {
     const isByCoHolder = lostTo.kind === "release" && lostTo.victims?.includes(first) !== true;
     if (isByCoHolder) return null;

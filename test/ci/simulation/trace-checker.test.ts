@@ -113,6 +113,8 @@ test.each([
   ["of two holds that one deletion hit, the one that was still used counts", 504552],
   ["a release right after a refusal on its connection may be a clean-up", 507315],
   ["a TTL begins with a grant, not with an earlier refusal", 507961],
+  ["an overwritten holder that sends nothing more may have crashed", 600387],
+  ["an attempt that seems too slow gets no all-clear", 603777],
 ])("%s", async (_, seed) => {
   const score = await checkSeeds(seed, 1);
   expect(score.problems).toEqual([]);
