@@ -57,8 +57,10 @@ export class OpenHolds {
     if (live !== undefined) {
       const isSure = isCompared || compareSenders(round, live.sender ?? round) === "same";
       if (!isSure) round.doubt = "unnamed";
+      // It may be a clean-up, and must then not prove an overlap with a later hold.
       const followsOwnRefusal = failure !== undefined && compareSenders(round, failure) === "same";
-      if (followsOwnRefusal || followsRefusingRead(round, live)) round.doubt = "unproven";
+      if ((followsOwnRefusal && live !== this.#holds.at(-1)) || followsRefusingRead(round, live))
+        round.doubt = "unproven";
       return isSure ? live : this.#suspect(round, live, own);
     }
     if (isCompared && values[0] === current?.value) return current;
