@@ -175,6 +175,10 @@ describe.concurrent("with no option set", () => {
     const warnings = collectWarnings(client);
     const locks = Array.from({ length: 10 }, (_, index) => tryOnce(client, `job:${index}`));
     context.expect(await Promise.all(locks)).toEqual(Array(10).fill("acquired"));
+    // A quorum does not wait for the third node, whose first denials may still be to come.
+    await context.expect
+      .poll(() => warnings.filter(({ code }) => code === "unguarded").length, { timeout: 30_000 })
+      .toBe(3);
     const denials = await readStat(servers[0], "errorstat_NOPERM");
     for (let round = 0; round < 100; round += 1) context.expect(await tryOnce(client)).toBe("acquired");
     context.expect((await readStat(servers[0], "errorstat_NOPERM")) - denials).toBeLessThan(30);

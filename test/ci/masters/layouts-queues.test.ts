@@ -128,10 +128,12 @@ test("a job's start raises no issue, and only operators see its name", async () 
   const key = await start("bullmq");
   await server("a").client.hincrby("bull:mail:1", "processedOn", -3 * 86_400_000);
   const inventory = await startLate();
-  expect(await inventory.lookup.detail(key, OPERATOR)).toMatchObject({
-    severity: null,
-    diagnosis: { facts: ['The job "send-invoice" started about 3d ago on worker pod-a, according to its queue.'] },
-  });
+  const { severity, diagnosis } = await inventory.lookup.detail(key, OPERATOR);
+  expect(severity).toBeNull();
+  // While the test's server is young, its empty start is a fact too.
+  expect(diagnosis.facts.filter((fact) => !fact.startsWith("The server started without data"))).toEqual([
+    'The job "send-invoice" started about 3d ago on worker pod-a, according to its queue.',
+  ]);
   expect(JSON.stringify(await inventory.lookup.detail(key, VIEWER))).not.toContain("send-invoice");
 });
 
