@@ -132,9 +132,12 @@ describe.each(Array.from({ length: IS_SOAK ? 40 : 1 }, (_, index) => index + 1))
 });
 
 test.each(["a check, then a write without NX", "two workers that delete each other's holds"])(
-  "on one host without names, %s gets one finding about pools",
+  "on one host, without names and with one value, %s gets one finding about pools",
   async (name) => {
-    const { trace } = await play(writePrograms(1, false)[name] as Program, { isNamed: false });
+    const program = writePrograms(1, false)[name] as Program;
+    // Random tokens would tell the holds apart.
+    const steps = JSON.parse(JSON.stringify(program.steps).replace(/[\da-f]{12}qzxsecret[\da-f]{12}/g, PLANTED.text));
+    const { trace } = await play({ ...program, steps }, { isNamed: false });
     expect(trace.answer?.findings.filter(({ fix }) => fix.includes("pool would look the same"))).toHaveLength(1);
     expect(JSON.stringify(trace.conclusions)).not.toMatch(/unconditional_write|each other|TTL/);
   },
