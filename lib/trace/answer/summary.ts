@@ -4,8 +4,10 @@ import { capitalize, countOf } from "@/lib/contract";
 import { distinct, type Finding, listNames, nameNodes, type TraceFacts } from "../find/finding";
 import { hasFailed, listRounds, nameOwner } from "../find/tests/each-client";
 import type { Join } from "../join/join";
-import type { JoinedHold } from "../join/outcomes";
+import type { JoinedHold, JudgedRound } from "../join/outcomes";
 import { findEnd } from "../join/overlaps";
+import { listDone } from "../join/rounds";
+import { compareSenders } from "../join/senders";
 import { CLOCK_ERROR_MS } from "../join/timeline";
 
 const UNFOLLOWED = ["counter", "uncertain"];
@@ -21,12 +23,18 @@ export function findDoubt({ join }: TraceFacts): string | null {
     !isReleased && !keys.some(({ hasLastTtl, isTakenOver }) => hasLastTtl || isTakenOver);
   const open = join.holds.filter((hold, index) => isOpen(hold) && join.holds[index + 1] !== undefined).length;
   if (join.omittedCommands > 0) return "the later commands were too many to judge";
-  if (doubts.includes("unnamed")) return "unnamed connections of one host cannot be told apart";
+  // Two processes can share a name as their value.
+  const isPooled = ({ isUnique, sender, uses }: JoinedHold): boolean =>
+    !isUnique && uses.some((use) => compareSenders(use, sender ?? use) === "unnamed");
+  if (doubts.includes("unnamed") || join.holds.some(isPooled))
+    return "unnamed connections of one host cannot be told apart";
   if (open > 0) return `${countOf(open, "hold")} had no release by its holder before the next began`;
   if (doubts.length > 0) return "some commands may belong to another hold";
-  // The commands of two clients with one value can look like one slow attempt.
-  if (join.clients.some(({ rounds }) => rounds.some(({ outcome }) => outcome === "too_late")))
-    return "a slow attempt may have counted as a hold for its client";
+  // Its client may ask fewer nodes. The commands of two clients with one value can also look like one slow attempt.
+  const mayCount = (round: JudgedRound): boolean =>
+    hasFailed(round) && 2 * listDone(round).length > round.commands.size;
+  if (join.clients.some((client) => listRounds(client, "attempt").some(mayCount)))
+    return "an attempt without a quorum may have counted as a hold for its client";
   if (join.otherDatabases.size > 0) return "the name is also used in another database";
   return join.overlaps.length + join.deletions.length > 0 ? "a holder lost its keys, or shared the lock" : null;
 }

@@ -26,6 +26,7 @@ export class OpenHolds {
   }
 
   add(hold: JoinedHold): void {
+    for (const each of this.#holds) each.isFollowed ||= hold.sender !== undefined && mayBeOf(hold.sender, each);
     this.#holds = [...this.#holds.filter((each) => !each.isReleased || isRevocable(each)).slice(-KEPT_MAX), hold];
   }
 
@@ -58,9 +59,8 @@ export class OpenHolds {
       const isSure = isCompared || compareSenders(round, live.sender ?? round) === "same";
       if (!isSure) round.doubt = "unnamed";
       // It may be a clean-up, and must then not prove an overlap with a later hold.
-      const followsOwnRefusal = failure !== undefined && compareSenders(round, failure) === "same";
-      if ((followsOwnRefusal && live !== this.#holds.at(-1)) || followsRefusingRead(round, live))
-        round.doubt = "unproven";
+      const mayBeCleanUp = failure !== undefined || (round.kind === "release" && mayFollowRefusal(round, live));
+      if ((mayBeCleanUp && live !== this.#holds.at(-1)) || followsRefusingRead(round, live)) round.doubt = "unproven";
       return isSure ? live : this.#suspect(round, live, own);
     }
     if (isCompared && values[0] === current?.value) return current;
@@ -68,14 +68,13 @@ export class OpenHolds {
     const reopened = round.kind === "release" ? this.#reopen(round, earlier) : undefined;
     if (reopened !== undefined) return reopened;
     if (earlier !== undefined) {
-      // Its keys are gone, so any GET before it may have been a refusal.
-      const mayBeCleanUp = mayBeBlind(earlier) && findFirst(round).followsRead;
+      const mayBeCleanUp = mayFollowRefusal(round, earlier);
       // An attempt that seemed to fail, or to continue another hold, may have counted as a hold for its client.
       const hasLaterKeys = [...this.#failures, ...this.#rewrites.filter(({ hold }) => hold !== earlier)].some(
         (each) => each.at > earlier.from && listDone(each).length > 0 && compareSenders(round, each) !== "other",
       );
       const mayBePool = earlier.mayBeReleased && listDone(round).length === round.commands.size;
-      const isGuessed = round.kind === "read" || earlier.sender?.doubt === "unproven";
+      const isGuessed = round.kind === "read" || earlier.sender?.doubt === "unproven" || mayBeOfLater(round, earlier);
       if (isGuessed || hasLaterKeys || (round.kind === "release" && (mayBeCleanUp || mayBePool)))
         round.doubt = "unproven";
       return earlier;
@@ -119,7 +118,7 @@ export class OpenHolds {
   #reopen(round: JudgedRound, earlier: JoinedHold | undefined): JoinedHold | undefined {
     const hold = this.#holds.findLast((each) => each.isReleased && mayBeOf(round, each));
     const release = hold?.uses.at(-1);
-    if (hold?.sender === undefined || release?.doubt !== "unnamed") return undefined;
+    if (hold?.sender === undefined || release?.doubt !== "unnamed" || mayFollowRefusal(round, hold)) return undefined;
     if (compareSenders(round, hold.sender) !== "same" || (earlier && earlier.suspect !== release)) return undefined;
     // On other nodes, it may be the same release, arriving late.
     if (![...round.commands.keys()].some((node) => release.commands.has(node))) return undefined;
@@ -142,16 +141,14 @@ export function isPromptlyAfter(round: JudgedRound, attempt: JudgedRound, errorM
 
 /** A client that acquires with GET and SET may have been refused by that GET, and now clean up. */
 export function followsRefusingRead(round: JudgedRound, hold: JoinedHold): boolean {
-  const { followsRead, script } = findFirst(round);
   // Before a DEL that finds a key, the GET may have been the release's own comparison.
-  return (
-    round.kind === "release" && mayBeBlind(hold) && followsRead && (script !== null || listDone(round).length === 0)
-  );
+  const isCompared = findFirst(round).script === null && listDone(round).length > 0;
+  return round.kind === "release" && mayFollowRefusal(round, hold) && !isCompared;
 }
 
-/** The trace has not seen how an earlier hold began. */
-function mayBeBlind({ isBlind, from }: JoinedHold): boolean {
-  return isBlind || !Number.isFinite(from);
+/** Whether a GET came first, and the hold's client acquires with one. A hold from before the trace may have. */
+function mayFollowRefusal(round: JudgedRound, { isBlind, from }: JoinedHold): boolean {
+  return (isBlind || !Number.isFinite(from)) && findFirst(round).followsRead;
 }
 
 /** Whether a hold's release may turn out to be another process's. Anyone may have deleted a key from before the trace. */
@@ -170,6 +167,7 @@ export function revokeRelease(hold: JoinedHold, owner: JoinedHold | undefined): 
   if (hold.sender === release) hold.sender = undefined;
   Object.assign(release, { hold: owner, victims: [hold] });
   if (owner === undefined) return;
+  if (mayBeOfLater(release, owner)) release.doubt = "unproven";
   owner.uses.push(release);
   owner.lapse ??= { at: owner.validUntil, use: release };
   Object.assign(owner, { isReleased: true, usedAt: release.at, suspect: undefined });
@@ -179,6 +177,11 @@ function mayBeOf(round: JudgedRound, { sender, value, token }: JoinedHold): bool
   const [sent] = findFirst(round).values;
   const fits = sent === undefined || findFirst(round).script === null || !token.startsWith(INFERRED) || sent === value;
   return sender !== undefined && fits && compareSenders(round, sender) !== "other";
+}
+
+/** Only a hold's own connection or name tells its late command from one for its host's next hold. */
+function mayBeOfLater(round: JudgedRound, { isFollowed = false, sender }: JoinedHold): boolean {
+  return isFollowed && compareSenders(round, sender ?? round) !== "same";
 }
 
 function deletesKeyOf(round: JudgedRound, attempt: JudgedRound): boolean {

@@ -52,6 +52,8 @@ export interface JoinedHold {
   lostTo?: JudgedRound;
   /** That round may have been its own release, through a proxy or a worker. */
   mayBeReleased?: boolean;
+  /** Its host has acquired again, under the same name or none. */
+  isFollowed?: boolean;
 }
 
 export interface JudgedRound extends Round {
@@ -194,9 +196,10 @@ function findHold(round: JudgedRound, state: TokenState, open: OpenHolds, setup:
     if (assigned === "clean_up" && round.kind === "release") round.kind = "clean_up";
     return assigned === "clean_up" ? undefined : assigned;
   }
-  // A script that finds another token before its client ever had a key is an attempt.
+  // A script that finds another token before its client ever had a key is an attempt, unless that client lost its keys before the trace.
   const isRefused = done.length === 0 && [...round.commands.values()].some(({ key }) => key !== undefined);
-  if (round.kind === "extension" && !state.hadKey && isRefused) round.kind = "attempt";
+  if (round.kind === "extension" && !state.hadKey && isRefused)
+    Object.assign(round, { kind: "attempt", doubt: "unproven" });
   // A script that only compares is a clean-up after a failed attempt, a release if the holder has lost its keys, and
   // otherwise a read.
   if (round.kind === "unclear" && (state.hasFailed || hasLostKeys(hold, round, state.quorum))) round.kind = "release";
@@ -206,11 +209,8 @@ function findHold(round: JudgedRound, state: TokenState, open: OpenHolds, setup:
   // and been refused since, by an acquire or by the GET before a SET, so that it now cleans up.
   const before = state.rounds[state.judged - 2];
   const followsRefusal = before?.kind === "attempt" && state.hasFailed && isPromptlyAfter(round, before, setup.errorMs);
-  const lastUse = hold?.uses.at(-1);
-  // Such an extension may have been an attempt.
-  const hasFailed = state.hasFailed || (lastUse?.outcome === "failed" && lastUse.doubt === "unproven");
   const mayBeRefused =
-    hold !== undefined && (followsRefusal || (hasFailed && !isHolding) || followsRefusingRead(round, hold));
+    hold !== undefined && (followsRefusal || (state.hasFailed && !isHolding) || followsRefusingRead(round, hold));
   const mayBeCleanUp = round.kind === "release" && hold?.isUnique === false && mayBeRefused;
   if (hold === undefined ? latest?.isUnique !== true : mayBeCleanUp) round.doubt = "unproven";
   return hold;
@@ -218,6 +218,9 @@ function findHold(round: JudgedRound, state: TokenState, open: OpenHolds, setup:
 
 function applyUse(round: JudgedRound, hold: JoinedHold, state: TokenState, open: OpenHolds, setup: JudgeSetup): void {
   const { quorum, askedCount } = state;
+  const lastUse = hold.uses.at(-1);
+  // Such an extension may have been an attempt, which this round cleans up.
+  if (lastUse?.outcome === "failed" && lastUse.doubt === "unproven") round.doubt = "unproven";
   const isLate = round.at > hold.validUntil + CLOCK_ERROR_MS;
   if (isLate && (hold.lapse === undefined || hold.lapse.use.kind === "read"))
     hold.lapse = { at: hold.validUntil, use: round };
@@ -238,8 +241,11 @@ function applyUse(round: JudgedRound, hold: JoinedHold, state: TokenState, open:
   const kept = hold.keys.filter(({ node, until }) => isPartial && !round.commands.has(node) && until >= round.at);
   const votes = done.length + kept.length;
   round.outcome = votes >= quorum ? "quorum" : votes >= needed ? "may_hold" : mayHaveQuorum ? "unknown" : "failed";
+  // Another process on its host may ask fewer nodes.
+  if (round.doubt && round.outcome === "failed" && done.length === round.commands.size) round.doubt = "unproven";
   // A constant also extends the key of another client.
-  const isOwn = ({ key, at }: TimedCommand): boolean => key?.from === at || (key?.token ?? hold.token) === hold.token;
+  const isOwn = ({ key, at, isTokenless }: TimedCommand): boolean =>
+    key?.from === at || (!isTokenless && (key?.token ?? hold.token) === hold.token);
   hold.keys.push(...done.filter(isOwn).flatMap(({ key }) => (key && open.listWith(key).length === 0 ? key : [])));
   if (mayHaveQuorum) hold.validUntil = findValidUntil(round, hold.keys, quorum);
 }

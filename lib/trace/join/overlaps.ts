@@ -122,8 +122,14 @@ export function findDeletions(rounds: readonly JudgedRound[], holds: readonly Jo
 /** Whether the keys that seem to be another hold's may be the deleter's. */
 function mayBeOwnKeys(round: JudgedRound, { from, isUnique, keys, uses, sender }: JoinedHold): boolean {
   // Keys from before the trace that have one constant value can have several holders.
-  if (!Number.isFinite(from) && !isUnique && 2 * round.commands.size < keys.length) return true;
-  // The commands of two unnamed processes can be joined into one round.
+  if (!Number.isFinite(from) && !isUnique) return true;
+  // Without a random token or a name, the nodes' commands were joined by their time alone.
+  const isUnnamed = findFirst(round).connectionName === null && compareSenders(round, sender ?? round) !== "other";
+  if (!isUnique && isUnnamed && keys.length > 1) return true;
+  // The commands of two unnamed processes can be joined into one round. The holder's then lacks those nodes.
+  const rest = uses.find(({ at }) => at > round.at);
+  const hit = listDone(round).filter(({ key }) => keys.some((each) => each === key));
+  if (rest && compareSenders(round, rest) !== "other" && !hit.some(({ node }) => rest.commands.has(node))) return true;
   const isOnOwnConnection = listDone(round).some(
     ({ node, address }) => sender?.commands.get(node)?.address === address,
   );

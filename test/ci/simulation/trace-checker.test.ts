@@ -115,6 +115,22 @@ test.each([
   ["a TTL begins with a grant, not with an earlier refusal", 507961],
   ["an overwritten holder that sends nothing more may have crashed", 600387],
   ["an attempt that seems too slow gets no all-clear", 603777],
+  ["a constant that extends another client's key does not make it the holder's", 1000060],
+  ["a release that was joined with another process's clean-up deleted nothing", 1001134],
+  ["a name that unnamed processes share gets no all-clear", 1005919],
+  ["a DEL after a refusing GET does not revoke an earlier release", 1008161],
+  ["the clean-up of an attempt that looked like an extension proves nothing", 1024501],
+  ["only the deleter that then held the lock is said to", 1025056],
+  ["a release that one node ran late does not move to an older hold", 1034954],
+  ["a release after a refusal on another connection may be a clean-up", 2045000],
+  ["unnamed processes with a constant are not accused of deletions on several nodes", 2045724],
+  ["a client that asks fewer nodes gets no all-clear", 2129485],
+  ["the failing extensions of a hold from before the trace get no all-clear", 2131709],
+  ["an attempt that no node refused was not refused by its own keys", 2153163],
+  ["a key from before the trace with a constant may be the deleter's", 2212564],
+  ["a DEL after a GET proves no overlap with a later hold", 2220519],
+  ["an extension that succeeds on every node that it asks has not failed", 2232842],
+  ["the extension of a process that asks fewer nodes is no late use", 2337554],
 ])("%s", async (_, seed) => {
   const score = await checkSeeds(seed, 1);
   expect(score.problems).toEqual([]);

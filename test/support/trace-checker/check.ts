@@ -90,6 +90,10 @@ export function readTruth(
   };
 }
 
+function leadsWithOverlap({ findings: [first] }: Answer): boolean {
+  return first?.level === "harm" && OVERLAP_KINDS.test(first.kind) && SAYS_OVERLAP.test(first.text);
+}
+
 export function checkAnswer(program: Program, truth: ReturnType<typeof readTruth>, answer: Answer, score: Score): void {
   const { findings, lanes, clients, harm } = answer;
   const fail = (check: Problem["check"], detail: string): void => void score.problems.push({ check, detail, program });
@@ -172,9 +176,8 @@ export function checkAnswer(program: Program, truth: ReturnType<typeof readTruth
     fail("parts disagree", "a table without a timeline");
 
   const [first] = findings;
-  const leadsWithOverlap = first?.level === "harm" && OVERLAP_KINDS.test(first.kind) && SAYS_OVERLAP.test(first.text);
   const hasSecondHolder = lanes.some(({ marks }) => marks.some(({ kind }) => kind === "second_holder"));
-  if (hasSecondHolder !== leadsWithOverlap)
+  if (hasSecondHolder !== leadsWithOverlap(answer))
     fail("parts disagree", `second holder: ${hasSecondHolder}, but first: ${first?.text}`);
   if (harm?.text !== (first?.level === "harm" ? first.text : undefined))
     fail("parts disagree", `Overview: ${harm?.text}`);
@@ -184,7 +187,8 @@ export function checkAnswer(program: Program, truth: ReturnType<typeof readTruth
 
   const isAllClear = ALL_CLEAR.test(`${answer.summary} ${answer.joinedSummary}`);
   if (isAllClear && (truth.shown.length > 0 || hasSecondHolder)) fail("false all-clear", answer.joinedSummary);
-  if (truth.proven.length > 0 && !leadsWithOverlap) fail("proof does not lead", first?.text ?? answer.joinedSummary);
+  if (truth.proven.length > 0 && !leadsWithOverlap(answer))
+    fail("proof does not lead", first?.text ?? answer.joinedSummary);
   const isHealthy =
     truth.near.length === 0 &&
     truth.holds.every(({ releasedAt, validUntil }) => (releasedAt ?? validUntil) < validUntil);
@@ -215,7 +219,7 @@ export async function checkProgram(program: Program, score: Score): Promise<Trac
   const run = await simulate(program);
   const [truth, answer] = [readTruth(program, run), traceRun(program, run)];
   checkAnswer(program, truth, answer, score);
-  if (truth.proven.length > 0 && answer.findings[0]?.level === "harm") await checkFixes(program, answer, score);
+  if (truth.proven.length > 0 && leadsWithOverlap(answer)) await checkFixes(program, answer, score);
   return answer;
 }
 

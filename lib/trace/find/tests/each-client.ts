@@ -14,8 +14,8 @@ export function eachClient(test: (client: JoinedClient, facts: TraceFacts) => Fo
       const found = test(client, facts);
       return found === null ? [] : { ...found, clients: [client.label] };
     });
-    const groups = groupedBy(all, (each) =>
-      JSON.stringify([each.level, each.nodes, each.variant, each.items, each.databases, each.provesOverlap]),
+    const groups = groupedBy(all, ({ level, nodes, variant, items, databases, provesOverlap, count }) =>
+      JSON.stringify([level, nodes, variant, items, databases, provesOverlap, count === 0]),
     );
     return Array.from(groups.values(), (alike) => ({
       ...alike[0],

@@ -154,7 +154,7 @@ export const keepsExtending = eachClient(({ rounds }, { join }) => {
   const isFailed = ({ kind, outcome, commands }: JudgedRound): boolean =>
     kind === "write"
       ? [...commands.values()].every(({ isDone, key, ttlMs }) => !isDone && !key && Number.isFinite(ttlMs))
-      : kind === "extension" && outcome === "failed" && ![...commands.values()].some(({ isBlind }) => isBlind);
+      : kind === "extension" && outcome === "failed" && [...commands.values()].some(({ isDone }) => !isDone);
   const before = rounds.findLastIndex((round) => !isFailed(round));
   const count = rounds.length - before - 1;
   const wasReleased = rounds[before]?.kind === "release" || rounds[before]?.kind === "clean_up";

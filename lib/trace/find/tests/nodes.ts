@@ -114,7 +114,9 @@ export function isRefusedBy(kind: Obstacle["kind"]): Test {
     const attempts = listRounds(client, "attempt");
     // Until the trace ends, it lacks the keys of nodes that ran no command, so it cannot rule out a holder.
     if (totals === null || join.nodes.length === 1 || totals.mistakes[0]?.kind === "data_key") return null;
-    if (attempts.length < 2 || !attempts.every(({ outcome }) => outcome === "failed")) return null;
+    const isRefused = (each: JudgedRound): boolean =>
+      each.outcome === "failed" && listDone(each).length < each.commands.size;
+    if (attempts.length < 2 || !attempts.every(isRefused)) return null;
     if (listRounds(client, "extension").some(({ hold }) => hold !== undefined)) return null;
     const obstacles = findObstacles(client, attempts, join);
     const nodes = obstacles.flatMap((each) => (each.kind === kind ? [...each.nodes] : [])).sort();
