@@ -89,7 +89,10 @@ export class LockCommands {
     const isChecked = steps.some((step) => step.isChecked);
     // The value that a plain DEL found need not be its client's.
     const isPlainDelete = use.script === null && compared.length === 0 && hasEffect(use, "delete");
-    const found = isDone && isChecked && !isPlainDelete ? value : undefined;
+    // The model may be wrong about the value that a script with another token has found.
+    const tokens = use.script?.tokens ?? [];
+    const isOwn = tokens.length === 0 || tokens.some((each) => value?.includes(each) || each.includes(value ?? ""));
+    const found = isDone && isChecked && !isPlainDelete && isOwn ? value : undefined;
     const own = (role === "attempt" || isBlind ? written?.value : undefined) ?? found;
     this.list.push({
       at,
@@ -97,7 +100,7 @@ export class LockCommands {
       role,
       name: isOwnAction(use) ? "removal" : sent.name,
       isDone,
-      values: own === undefined ? [...compared, ...(use.script?.tokens ?? [])] : [own],
+      values: own === undefined ? [...compared, ...tokens] : [own],
       ttlMs: use.effects.findLast(({ ttlMs }) => ttlMs !== undefined)?.ttlMs,
       script: use.script && {
         id: `${use.script.id} ${sent.inner[0]?.name}`,

@@ -259,8 +259,8 @@ export const RULES: readonly Rule[] = [
     level: "fault",
     supersedes: ["slow_node"],
     test: nodes.isTooLate,
-    sentence: ({ who, where, ms = 0, ttlMs = 0, variant, count }) =>
-      `The commands of ${who} reached ${where} up to ${formatMs(ms)} later than the first node, ${variant === "ttl" ? `which exceeds its ${formatTtl(ttlMs)}` : `and its release followed after ${formatMs(ttlMs)}`}. So ${countOf(count, "attempt")} had no quorum in time.`,
+    sentence: ({ who, where, ms = 0, ttlMs = 0, variant, count, level }) =>
+      `The commands of ${who} ${level === "guess" ? "may have " : ""}reached ${where} up to ${formatMs(ms)} later than the first node, ${variant === "ttl" ? `which exceeds its ${formatTtl(ttlMs)}` : `and its release followed after ${formatMs(ttlMs)}`}. So ${countOf(count, "attempt")} had no quorum in time.`,
     fix: ({ variant }) =>
       `Remove that delay, or ${variant === "ttl" ? "ask the nodes in parallel and raise the TTL" : "raise the client's timeout for each node"}.`,
   },
@@ -315,7 +315,8 @@ export const RULES: readonly Rule[] = [
     example: "every command of A reaches e 1.5s after the others",
     level: "fault",
     test: nodes.hasSlowNode,
-    sentence: ({ who, where, ms = 0 }) => `The commands of ${who} reach ${where} up to ${formatMs(ms)} late.`,
+    sentence: ({ who, where, ms = 0, level }) =>
+      `The commands of ${who} ${level === "guess" ? "may " : ""}reach ${where} up to ${formatMs(ms)} late.`,
     fix: "Check the network path and the load there. A late key can refuse the next attempt.",
   },
   {

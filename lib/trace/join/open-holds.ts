@@ -60,7 +60,8 @@ export class OpenHolds {
       if (!isSure) round.doubt = "unnamed";
       // It may be a clean-up, and must then not prove an overlap with a later hold.
       const mayBeCleanUp = failure !== undefined || (round.kind === "release" && mayFollowRefusal(round, live));
-      if ((mayBeCleanUp && live !== this.#holds.at(-1)) || followsRefusingRead(round, live)) round.doubt = "unproven";
+      if ((mayBeCleanUp && live !== this.#holds.at(-1)) || live !== own.at(-1) || followsRefusingRead(round, live))
+        round.doubt = "unproven";
       return isSure ? live : this.#suspect(round, live, own);
     }
     if (isCompared && values[0] === current?.value) return current;
@@ -74,7 +75,7 @@ export class OpenHolds {
         (each) => each.at > earlier.from && listDone(each).length > 0 && compareSenders(round, each) !== "other",
       );
       const mayBePool = earlier.mayBeReleased && listDone(round).length === round.commands.size;
-      const isGuessed = round.kind === "read" || earlier.sender?.doubt === "unproven" || mayBeOfLater(round, earlier);
+      const isGuessed = round.kind === "read" || mayBeOfLater(round, earlier);
       if (isGuessed || hasLaterKeys || (round.kind === "release" && (mayBeCleanUp || mayBePool)))
         round.doubt = "unproven";
       return earlier;

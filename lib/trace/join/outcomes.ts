@@ -6,7 +6,7 @@ import { isStructured } from "../effect/mistakes";
 import { listRandomIds } from "../effect/same-holder";
 import { unescapeBytes } from "../parse/calls";
 import { followsRefusingRead, isPromptlyAfter, isRevocable, OpenHolds, revokeRelease } from "./open-holds";
-import { findTtlMs, listDone, measureSpreadMs, type Round } from "./rounds";
+import { findTtlMs, listDone, mayBeMixed, measureSpreadMs, type Round } from "./rounds";
 import { findFirst } from "./senders";
 import { CLOCK_ERROR_MS, INFERRED, type TimedCommand, type TimedKey } from "./timeline";
 
@@ -221,6 +221,9 @@ function applyUse(round: JudgedRound, hold: JoinedHold, state: TokenState, open:
   const lastUse = hold.uses.at(-1);
   // Such an extension may have been an attempt, which this round cleans up.
   if (lastUse?.outcome === "failed" && lastUse.doubt === "unproven") round.doubt = "unproven";
+  // A command without a token is no surer than its hold's start. On a few nodes, it may be the rest of another round.
+  const isWeak = hold.sender?.doubt === "unproven" || 2 * round.commands.size < hold.keys.length;
+  if (isWeak && findFirst(round).isTokenless) round.doubt = "unproven";
   const isLate = round.at > hold.validUntil + CLOCK_ERROR_MS;
   if (isLate && (hold.lapse === undefined || hold.lapse.use.kind === "read"))
     hold.lapse = { at: hold.validUntil, use: round };
@@ -292,6 +295,10 @@ function judgeAttempt(round: JudgedRound, state: TokenState, setup: JudgeSetup):
   const outcome = found === "may_hold" && state.hasGivenUp ? "failed" : found;
   state.hasGivenUp ||= outcome === "failed" && done.length >= quorumOf(state.askedCount) && !token.startsWith(INFERRED);
   round.outcome = outcome;
+  // The expiry of a key from before the trace is known only within a round trip, so that key may have refused it.
+  const isAtExpiry = ({ node, until, isDeleted }: TimedKey): boolean =>
+    !isDeleted && done.some((each) => each.node === node && Math.abs(each.at - until) <= setup.errorMs);
+  if (setup.startKeys.some(isAtExpiry) || mayBeMixed(round)) round.doubt = "unproven";
   state.hasFailed = outcome === "failed" || outcome === "too_late";
   if (outcome === "failed" || outcome === "too_late") {
     if (!state.hold?.keys.some(({ until }) => until > round.at)) state.hold = undefined;

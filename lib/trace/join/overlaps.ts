@@ -2,7 +2,7 @@
 
 import type { LockFinding } from "@/lib/contract";
 import type { JoinedHold, JudgedRound } from "./outcomes";
-import { listDone } from "./rounds";
+import { listDone, mayBeMixed } from "./rounds";
 import { compareSenders, findFirst } from "./senders";
 import { CLOCK_ERROR_MS } from "./timeline";
 
@@ -48,7 +48,8 @@ export function findOverlaps(holds: readonly JoinedHold[], errorMs: number): Ove
     const from = Math.max(second.from, second.keys[0]?.from ?? 0) + Math.min(errorMs, CLOCK_ERROR_MS);
     const earlier = lasting.filter((first) => from < findEnd(first)).slice(-LASTING_MAX);
     lasting = [...earlier, second];
-    return earlier.flatMap((first) => judgeOverlap(first, second, from) ?? []);
+    const overlaps = earlier.flatMap((first) => judgeOverlap(first, second, from) ?? []);
+    return second.sender?.doubt === "unproven" ? overlaps.map((each) => ({ ...each, isProven: false })) : overlaps;
   });
 }
 
@@ -75,7 +76,8 @@ function judgeOverlap(first: JoinedHold, second: JoinedHold, from: number): Over
       ? ifUsed("overwritten")
       : ifUsed("deleted", isUsed && !mayBeOwnKeys(lostTo, first));
   }
-  if (expiredAt <= from) return ifUsed("expired");
+  // A write that seems to renew the hold too late may have begun another.
+  if (expiredAt <= from) return ifUsed("expired", isUsed && (first.validUntil <= from || isProof(first.lapse?.use)));
   const nodes = new Set([...first.keys, ...second.keys].map(({ node }) => node));
   if (first.token === second.token && use === undefined) return null;
   // The join lacks the commands without a token in other databases, so such a deletion may have been its release.
@@ -86,7 +88,9 @@ function judgeOverlap(first: JoinedHold, second: JoinedHold, from: number): Over
   )
     return null;
   if (listLostNodes({ first, second }).length > 0)
-    return nodes.size > 1 ? { first, second, cause: "lost", isProven: isUsed || use === undefined } : ifUsed("lost");
+    return nodes.size > 1
+      ? { first, second, cause: "lost", isProven: isUsed || (first.isUnique && !(use ?? lostTo)) }
+      : ifUsed("lost");
   // Two applications may use one name, each on its own servers.
   const hasCommonNode = [...(first.sender?.commands.keys() ?? [])].some((node) => second.sender?.commands.has(node));
   return { first, second, cause: "separate", isProven: isUsed && hasCommonNode };
@@ -121,8 +125,9 @@ export function findDeletions(rounds: readonly JudgedRound[], holds: readonly Jo
 
 /** Whether the keys that seem to be another hold's may be the deleter's. */
 function mayBeOwnKeys(round: JudgedRound, { from, isUnique, keys, uses, sender }: JoinedHold): boolean {
-  // Keys from before the trace that have one constant value can have several holders.
-  if (!Number.isFinite(from) && !isUnique) return true;
+  // Keys from before the trace can have several holders if they have a constant value, and any if a plain DEL followed.
+  if (!Number.isFinite(from) && (!isUnique || (sender && findFirst(sender).isTokenless))) return true;
+  if (sender?.doubt === "unproven") return true;
   // Without a random token or a name, the nodes' commands were joined by their time alone.
   const isUnnamed = findFirst(round).connectionName === null && compareSenders(round, sender ?? round) !== "other";
   if (!isUnique && isUnnamed && keys.length > 1) return true;
@@ -133,6 +138,10 @@ function mayBeOwnKeys(round: JudgedRound, { from, isUnique, keys, uses, sender }
   const isOnOwnConnection = listDone(round).some(
     ({ node, address }) => sender?.commands.get(node)?.address === address,
   );
-  if (round.doubt === "unnamed" && isOnOwnConnection) return true;
+  if (
+    isOnOwnConnection &&
+    (round.doubt === "unnamed" || mayBeMixed(round) || compareSenders(round, sender ?? round) === "unnamed")
+  )
+    return true;
   return uses.some((use) => use.at < round.at && !isProof(use) && compareSenders(round, use) !== "other");
 }

@@ -1,6 +1,8 @@
 // Joins the commands into *rounds*: the commands that a client sent to all nodes together, one on each node.
 
 import { groupedBy } from "@/lib/contract";
+import { listRandomIds } from "../effect/same-holder";
+import { findFirst } from "./senders";
 import { CLOCK_ERROR_MS, type TimedCommand } from "./timeline";
 
 /** A node's command belongs to a round only within this time of its start. */
@@ -158,6 +160,11 @@ function isSameTurn(sent: readonly TimedCommand[], { node, role, at }: TimedComm
 /** The time from a round's first command to its last. */
 export function measureSpreadMs({ at, commands }: Round): number {
   return Math.max(...Array.from(commands.values(), (command) => command.at)) - at;
+}
+
+/** Without a random token, commands that are far apart may be those of two rounds. */
+export function mayBeMixed(round: Round): boolean {
+  return listRandomIds(findFirst(round).values.join()).length === 0 && measureSpreadMs(round) > LATE_MS_MIN;
 }
 
 export function listDone({ commands }: Round): TimedCommand[] {

@@ -134,11 +134,12 @@ export function createTimeline(
   });
   all.sort((a, b) => a.at - b.at);
   const compared = streams.some(({ database }) => database !== null) ? all : [];
-  const ours = new Set(
-    compared.flatMap(({ database, values }) => (database === null ? values.filter(mayBeToken) : [])),
-  );
-  const isOurs = ({ database, values }: TimedCommand): boolean =>
-    database === null || values.some((each) => ours.has(each));
+  // Another client may use the same name as its value.
+  const listTokens = ({ values, host, connectionName }: TimedCommand): string[] =>
+    values.filter(mayBeToken).map((each) => (listRandomIds(each)[0] ? each : `${host} ${connectionName} ${each}`));
+  const ours = new Set(compared.filter(({ database }) => database === null).flatMap(listTokens));
+  const isOurs = (command: TimedCommand): boolean =>
+    command.database === null || listTokens(command).some((each) => ours.has(each));
   const otherDatabases = groupedBy(
     all.filter((each) => !isOurs(each) && each.role !== "read"),
     ({ database }) => database ?? 0,

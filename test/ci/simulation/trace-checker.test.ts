@@ -131,6 +131,19 @@ test.each([
   ["a DEL after a GET proves no overlap with a later hold", 2220519],
   ["an extension that succeeds on every node that it asks has not failed", 2232842],
   ["the extension of a process that asks fewer nodes is no late use", 2337554],
+  ["a write that seems to renew an expired hold proves no expiry", 3001700],
+  ["an attempt at the expiry of a key from before the trace may have failed", 3003278],
+  ["a silent holder whose keys were deleted in part may have crashed", 3045219],
+  ["a client in another database with the same name as its value is not joined", 4006693],
+  ["a plain DEL does not show whose keys from before the trace were deleted", 4035528],
+  ["a release that finds only an older hold's key may be meant for the latest", 4048186],
+  ["a wrong inference about a value does not make two clients one", 5000888],
+  ["a DEL over the holder's own connection is its release, in whatever round", 5004206],
+  ["a key that was written at an expiry may be another client's", 5024058],
+  ["two attempts with one name are not one that came too late", 6164784],
+  ["keys from before the trace with a constant can expire at different times", 6098820],
+  ["the late part of a clean-up is no release", 6103230],
+  ["an attempt that may be two does not give the start of a TTL", 6179174],
 ])("%s", async (_, seed) => {
   const score = await checkSeeds(seed, 1);
   expect(score.problems).toEqual([]);

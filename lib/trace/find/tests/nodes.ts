@@ -7,7 +7,7 @@ import type { Join, JoinedClient } from "../../join/join";
 import { listDifferentTtls, measureDelays, measureKeptMs } from "../../join/measures";
 import { findObstacles, isLeft, type Obstacle } from "../../join/obstacles";
 import type { JudgedRound } from "../../join/outcomes";
-import { findMedian, findTtlMs, listDone } from "../../join/rounds";
+import { findMedian, findTtlMs, listDone, mayBeMixed } from "../../join/rounds";
 import { INFERRED } from "../../join/timeline";
 import { distinct, type Found, type TraceFacts } from "../finding";
 import { eachClient, hasFailed, listErrorCodes, listRounds, type Test } from "./each-client";
@@ -96,7 +96,8 @@ export const isTooLate = eachClient((client, { join }) => {
   const { nodes, ms } = findLateNodes(late, join, 0);
   if (nodes.length === 0) return null;
   const ttlMs = findMedian(late.flatMap((round) => findTtlMs(round) ?? [])) ?? Number.POSITIVE_INFINITY;
-  const level = attempts.some(({ outcome }) => outcome === "quorum") ? "fault" : "harm";
+  const certain = attempts.some(({ outcome }) => outcome === "quorum") ? "fault" : "harm";
+  const level = late.every(mayBeMixed) ? "guess" : certain;
   const limit = ms >= ttlMs ? { variant: "ttl", ttlMs } : { ttlMs: measureKeptMs(late, join)?.ms ?? 0 };
   return { nodes, ms, level, count: late.length, ...limit };
 });
@@ -105,7 +106,7 @@ export const hasSlowNode = eachClient((client, { join }) => {
   // A client that asks in turn may wait on each node.
   const rounds = client.rounds.filter(({ commands }) => ![...commands.values()].some(({ isInTurn }) => isInTurn));
   const found = findLateNodes(rounds, join, SLOW_MS_MIN);
-  return found.nodes.length === 0 ? null : found;
+  return found.nodes.length === 0 ? null : { ...found, level: rounds.some(mayBeMixed) ? "guess" : "fault" };
 });
 
 /** Clients whose attempts all failed, although no holder was in the way. */
