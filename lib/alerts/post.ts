@@ -77,5 +77,5 @@ function describeError(error: unknown): string {
   if (error.name === "ProxyError") return error.message;
   const { cause } = error;
   const code = cause instanceof Error && "code" in cause ? ` (${String(cause.code)})` : "";
-  return `Webhook unreachable${code}.`;
+  return `Webhook or proxy unreachable${code}.`;
 }

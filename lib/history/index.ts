@@ -12,7 +12,6 @@ export { addPossibleHolders, PossibleHolderWriter } from "./holds/possible-holde
 export { findGaps, readHolds } from "./holds/read-holds";
 export { readSaturation } from "./holds/read-saturation";
 export { readStats } from "./holds/read-stats";
-export { readHoldTrend } from "./holds/read-trend";
 export { HoldRecorder } from "./holds/recorder";
 export { readIncidentsOf } from "./past/lock-incidents";
 export { readHistory } from "./past/read-history";

@@ -1,6 +1,6 @@
 // Requests to webhooks, the identity provider and, from a command, a running console. Node's own `fetch` ignores HTTP_PROXY, HTTPS_PROXY and NO_PROXY.
 
-import type { buildConnector, Dispatcher, RequestInit as ProxiedRequestInit } from "undici";
+import type { Dispatcher, RequestInit as ProxiedRequestInit } from "undici";
 
 interface ProxySettings {
   readonly httpProxy: string | null;
@@ -34,10 +34,9 @@ export function createOutboundFetch({
       noProxy: noProxy ?? "",
       // Many proxies allow CONNECT only to port 443. HTTPS is still tunneled.
       proxyTunnel: false,
-      factory: (origin, options) => new undici.Pool(origin, explainProxyFailures(origin, options, proxies)),
       clientFactory(proxy: URL, options: object): Dispatcher {
         const [variable] = Object.entries(INVALID_PROXIES).find(([, origin]) => origin === proxy.origin) ?? [];
-        if (variable === undefined) return new undici.Pool(proxy, explainProxyFailures(proxy, options, proxies));
+        if (variable === undefined) return new undici.Pool(proxy, options);
         const message = `${variable} must be a URL such as http://proxy.example.com:3128, with any credentials percent-encoded. SOCKS is not supported. Correct it, or add the host to NO_PROXY.`;
         return new undici.Pool(proxy, {
           connect: (_, done) => queueMicrotask(() => done(new ProxyError(message), null)),
@@ -55,27 +54,6 @@ export function createOutboundFetch({
 /** Its message has no URL or credentials, so it can be shown. */
 class ProxyError extends Error {
   override readonly name = "ProxyError";
-}
-
-/** The options of a pool. If it connects to a proxy, its failures name the variable, so that nobody blames the target. */
-function explainProxyFailures(
-  target: string | URL,
-  options: object,
-  proxies: Readonly<Record<string, string>>,
-): object {
-  const { origin } = new URL(target);
-  const variables = Object.entries(proxies).flatMap(([name, url]) =>
-    url && new URL(url).origin === origin ? name : [],
-  );
-  const { connect } = options as { readonly connect?: buildConnector.connector };
-  if (variables.length === 0 || connect === undefined) return options;
-  const explain = ({ code = "no connection" }: NodeJS.ErrnoException): ProxyError =>
-    new ProxyError(
-      `The proxy in ${variables.join(" and ")} cannot be reached (${code}). Correct it, or add the host to NO_PROXY.`,
-    );
-  const explained: buildConnector.connector = (to, done) =>
-    connect(to, (...result) => (result[0] ? done(explain(result[0]), null) : done(...result)));
-  return { ...options, connect: explained };
 }
 
 /** Checked on use: the variable may be meant for other programs, and must not stop a console that sends nothing. */

@@ -74,8 +74,7 @@ function withDefaults(options: object, defaults: object): never {
 /** Takes a lock through each entry of the table. */
 const USES: Record<EntryName, Use> = {
   client: (options) => acquireWith(withDefaults(options, GUARDED)),
-  guard: (options) => acquireWith({ guard: withDefaults(options, { mode: "full" }) }),
-  guardWithLimit: (options) => acquireWith({ maxTtlMs: TTL_MS, guard: withDefaults(options, { mode: "full" }) }),
+  guard: (options) => acquireWith({ maxTtlMs: TTL_MS, guard: withDefaults(options, { mode: "full" }) }),
   engine: async (options) => {
     const lock = await state.world.connectAnother(options).acquire("r", TTL_MS);
     return { remainingMs: lock.remaining(), rival: state.world };
@@ -231,8 +230,6 @@ describe.each(ENTRY_NAMES)("the entry %s", (entry) => {
 
 test.each([
   [{ maxTtlMs: 30_000, guard: { mode: "full", maxTtlMs: 30 } }, 30_000],
-  [{ maxTtlMs: 30_000, guard: { mode: "full", maxTtlMs: "90000" } }, 90_000],
-  [{ maxTtlMs: 30_000, guard: { mode: "full", maxTtlMs: null } }, 60_000],
   [{ maxTtlMs: 300_000, guard: { mode: "connection" } }, 300_000],
   [{ maxTtlMs: Number.MAX_SAFE_INTEGER, guard: { mode: "full", maxTtlMs: 30_000 } }, 86_400_000],
 ])("the guard of %j covers %i ms, with a warning", async (options, coveredMs) => {
@@ -244,13 +241,13 @@ test.each<[EntryName, unknown, string]>([
   ["shutdown", 20_000, "shutdown(): they must be an object, got number. The defaults apply."],
   ["shutdown", { graceMS: 20_000 }, "graceMS is unknown and has no effect. Did you mean graceMs, in shutdown()?"],
   ["shutdown", { timeout: 20_000 }, "The options are graceMs and closeClients."],
-  ["guardWithLimit", { maxTtlMs: 30 }, "must cover the longest TTL that maxTtlMs allows, got 30. Using 30000."],
+  ["guard", { maxTtlMs: 30 }, "must cover the longest TTL that maxTtlMs allows, got 30. Using 30000."],
   ["compatClient", { gaurd: { mode: "full" } }, "Did you mean guard, in the constructor of Redlock?"],
   ["compatClient", { fencing: true }, "fencing has no effect here. It belongs in the constructor or an acquire of"],
   ["compatExtend", { driftFactor: Number.NaN }, "got NaN. Using the default."],
   ["acquire", { guard: { mode: "connection" } }, "guard has no effect here. It belongs in the constructor of Redlock."],
   ["extend", { maxHoldMs: 1000 }, "maxHoldMs has no effect here."],
-  ["client", Object.create({ quorum: 3 }), "quorum is inherited and has no effect."],
+  ["compatClient", { driftFactor: 0.7 }, "got 0.7. Using 0.5."],
 ])("%s keeps running with %j, and says what is wrong", async (entry, options, message) => {
   expect(await reactionTo(USES[entry], options)).toBe("warns");
   expect([...state.warnings.values()]).toEqual([expect.stringContaining(message)]);
@@ -278,14 +275,14 @@ test("a guard that is off may have a lower maxTtlMs than the client", () => {
   expect(state.warnings.size).toBe(0);
 });
 
-test("a grace period in a string is waited out", async () => {
-  startWorld();
-  const redlock = connect();
-  const lock = await redlock.acquire("r", TTL_MS);
-  void redlock.shutdown({ graceMs: "20000" as never });
-  await state.world.advance(19_999);
-  expect(lock.remaining()).toBeGreaterThan(0);
-  expect(state.warnings.size).toBe(1);
+test.each<[EntryName, unknown]>([
+  ["shutdown", { graceMs: "20000" }],
+  ["keepAlive", { onLost: null }],
+  ["acquire", { signal: null }],
+  ["guard", { maxTtlMs: "90000" }],
+  ["client", Object.create({ quorum: 0 })],
+])("%s throws for %j", async (entry, options) => {
+  expect(await reactionTo(USES[entry], options)).toBe("throws");
 });
 
 test("a failed acquire reports the configured quorum", async () => {

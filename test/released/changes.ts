@@ -67,5 +67,9 @@ export const CHANGES: { [Name in keyof Entries]: Change<Entries[Name]>[] } = {
         / \.joined (properties \.|required=)(findings|notes)\b/.test(line) ||
         /\/locks\/\{id\}\/trace .* \.data (properties \.|required=)notes\b/.test(line),
     },
+    {
+      step: "Use `GET /stats`, `GET /lab` and `POST /lab/runs`, and leave out `shared`",
+      affects: (line) => /^ \/api\/v1\/(locks\/\{id\}(\/hold-times| get query:shared)|lab\/scenarios)\b/.test(line),
+    },
   ],
 };

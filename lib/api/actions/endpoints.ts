@@ -1,15 +1,6 @@
 import type { CallsOf } from "@/lib/contract";
 import { setDemonstration } from "./demo/demonstration";
-import {
-  commandLabRun,
-  listLabScenarios,
-  readLab,
-  readLabRun,
-  startLabRun,
-  startLabScenario,
-  stopLabRun,
-  takeOverLabRun,
-} from "./demo/lab";
+import { commandLabRun, readLab, readLabRun, startLabRun, stopLabRun, takeOverLabRun } from "./demo/lab";
 import { addSilence, listAlerts, removeSilence, testWebhook } from "./issues/alerts";
 import { listIssues, readIssue } from "./issues/issues";
 import { addNote, endNote, listNotes } from "./issues/notes";
@@ -37,7 +28,6 @@ import {
   readClient,
   readCluster,
   readHistoryMoment,
-  readHoldTimes,
   readLock,
   reviewPossibleLocks,
 } from "./queries/reads";
@@ -131,7 +121,6 @@ export const ENDPOINT_GROUPS = {
       listHolds,
       searchHolds,
       listStats,
-      readHoldTimes,
       listIncidents,
       listAuditEntries: listActions,
       listHistory,
@@ -143,8 +132,6 @@ export const ENDPOINT_GROUPS = {
     endpoints: {
       setDemonstration,
       readLab,
-      listLabScenarios,
-      startLabScenario,
       startLabRun,
       readLabRun,
       stopLabRun,

@@ -22,15 +22,7 @@ const ROWS: ReadonlyMap<string, Option> = new Map(Object.entries(OPTIONS));
 
 const SAFETY_NAMES = [...ROWS].filter(([, { belongsIn }]) => belongsIn !== undefined).map(([name]) => name);
 
-const KEYS = [...ROWS.keys()].map(keyOf);
-
-/** For each entry, the keys that it takes from a prototype. */
-const INHERITED_KEYS = new Map(
-  Object.entries(ENTRIES).map(([entryName, entry]) => {
-    const rows = [...ROWS].filter(([, option]) => option.entries[entryName as EntryName] && inherits(entry, option));
-    return [entryName, rows.map(([name]) => keyOf(name))];
-  }),
-);
+const KEYS = [...new Set([...ROWS.keys()].map(keyOf))];
 
 /** Values with which a safety option asks for nothing, so that ignoring it weakens nothing. */
 const NO_DEMAND: readonly unknown[] = [null, false, 0, Number.POSITIVE_INFINITY];
@@ -60,11 +52,9 @@ export function checkOptions<Given extends object>(
 
   const check: Check = { entryName, entry, current: current as CurrentOptions, checked: {}, warn };
   const values = given as CurrentOptions;
-  const ownNames = Object.keys(values);
   const { requires, prefix = "" } = entry;
   if (requires !== undefined) ROWS.get(prefix + requires)?.parse(prefix + requires, values[requires], check.current);
-  for (const name of ownNames) checkName(check, name, values[name], true);
-  for (const name of inheritedNames(entryName, values, ownNames)) checkName(check, name, values[name], false);
+  for (const name of listNames(values)) checkName(check, name, values[name]);
   return check.checked as Partial<Given>;
 }
 
@@ -73,28 +63,20 @@ function keyOf(name: string): string {
   return name.slice(name.indexOf(".") + 1);
 }
 
-function inherits(entry: Entry, option: Option): boolean {
-  return entry.inherits === "all" || (entry.inherits === "marked" && option.inherited !== undefined);
+/** With inherited ones. The table's names are probed, since neither a class's getter nor a proxy's property need be enumerable. */
+function listNames(values: CurrentOptions): readonly string[] {
+  const names: string[] = [];
+  for (const name in values) names.push(name);
+  for (const name of KEYS) if (values[name] !== undefined && !names.includes(name)) names.push(name);
+  return names;
 }
 
-/**
- * The names that `Object.keys` misses. Those of the table are probed, since neither a getter of a class nor a property
- * of a proxy need be enumerable. For a plain object, which most calls pass, only those that would apply are probed.
- */
-function inheritedNames(entryName: EntryName, values: CurrentOptions, ownNames: readonly string[]): readonly string[] {
-  const isHidden = (name: string): boolean => values[name] !== undefined && !ownNames.includes(name);
-  if (Object.getPrototypeOf(values) === Object.prototype) return INHERITED_KEYS.get(entryName)?.filter(isHidden) ?? [];
-  const names = new Set(KEYS);
-  for (const name in values) names.add(name);
-  return [...names].filter(isHidden);
-}
-
-function checkName(check: Check, key: string, value: unknown, isOwn: boolean): void {
+function checkName(check: Check, key: string, value: unknown): void {
   const { entryName, entry, current } = check;
   if (value === undefined && !entry.isClosed) return;
   const name = entry.prefix === undefined ? key : entry.prefix + key;
   const option = ROWS.get(name);
-  if (option === undefined && isOwn) rejectMisspelling(entry, key);
+  if (option === undefined) rejectMisspelling(entry, key);
   if (value === undefined) return;
   const handling = option?.entries[entryName];
 
@@ -102,13 +84,11 @@ function checkName(check: Check, key: string, value: unknown, isOwn: boolean): v
     warnOfUnknown(check, name);
   } else if (handling === undefined) {
     warnOfIgnored(check, name, value, option);
-  } else if (handling === "fixed" && (isOwn || entry.inherits !== "none")) {
+  } else if (handling === "fixed") {
     if (value === current[name]) return;
     throw new TypeError(
       `${name} must be set for the engine, not for one call, got ${value} instead of ${current[name]}`,
     );
-  } else if (!isOwn && !inherits(entry, option)) {
-    if (value !== current[name]) check.warn(name, `${name} is inherited and has no effect. Make it an own property.`);
   } else if (handling === "unused") {
     warnOfIgnored(check, name, option.parse(name, value, current), option);
   } else {
@@ -116,8 +96,7 @@ function checkName(check: Check, key: string, value: unknown, isOwn: boolean): v
     try {
       check.checked[key] = parse(name, value, current);
     } catch (error) {
-      const isLenient = typeof handling === "function" ? handling(value) : handling === "lenient";
-      if (!isLenient && (isOwn || entry.inherits === "all" || option.inherited !== "lenient")) throw error;
+      if (handling !== "lenient") throw error;
       const replacement = option.replace?.(value, current);
       if (replacement !== undefined) check.checked[key] = replacement;
       check.warn(name, `${(error as Error).message}. Using ${replacement ?? "the default"}.`);

@@ -169,7 +169,7 @@ export class RedlockClient extends RedlockEngine {
    * A lock that the program has not released after `graceMs` counts as lost, and its keys are left to expire. A lock
    * with `intent: "expire"` is left alone, unless `using` holds it: its signal does not abort, and it is not awaited.
    *
-   * @throws TypeError for a misspelled or invalid `closeClients`, before anything is closed. The promise never rejects.
+   * @throws TypeError or RangeError for an invalid option, before anything is closed. The promise never rejects.
    */
   shutdown(options: ShutdownOptions = {}): Promise<void> {
     const { graceMs = GRACE_MS, closeClients = true } = checkOptions(

@@ -1,5 +1,4 @@
 // Every option of the engine, and the entries that take it. `check-options.ts` applies this table.
-// A released program must keep running, so an invalid value that an entry once accepted warns instead of throwing.
 
 import {
   type CurrentOptions,
@@ -14,16 +13,14 @@ import {
   parseIntent,
   parseLabel,
   parseSignal,
-  readDuration,
 } from "./option-values";
-import { GUARDED_TTL_MS, TTL_MS_MAX, TTL_MS_MIN } from "./options";
+import { TTL_MS_MAX, TTL_MS_MIN } from "./options";
 
 /** A constructor, method or nested object through which a program passes options. */
 export type EntryName =
   | "client"
   | "engine"
   | "guard"
-  | "guardWithLimit"
   | "acquire"
   | "tryUsing"
   | "extend"
@@ -39,11 +36,10 @@ export type EntryName =
  * How an entry treats one option.
  * - `strict`: an invalid value throws.
  * - `lenient`: an invalid value warns and is replaced.
- * - A function: lenient for the values for which it returns true, and strict for the others.
  * - `unused`: an invalid value throws, and a valid one has no effect.
  * - `fixed`: any value but the constructor's throws.
  */
-export type Handling = "strict" | "lenient" | "unused" | "fixed" | ((value: unknown) => boolean);
+export type Handling = "strict" | "lenient" | "unused" | "fixed";
 
 export interface Option {
   readonly parse: Parser;
@@ -55,8 +51,6 @@ export interface Option {
   readonly replace?: (value: unknown, current: CurrentOptions) => unknown;
   /** Marks a safety option, and says where it has an effect. It warns if it is misspelled or passed elsewhere. */
   readonly belongsIn?: string;
-  /** Whether an entry with `inherits: "marked"` takes it from a prototype, and if so, whether it may then throw. */
-  readonly inherited?: "like own" | "lenient";
 }
 
 export interface Entry {
@@ -64,8 +58,6 @@ export interface Entry {
   readonly title: string;
   /** What precedes the names of its options in `OPTIONS`. */
   readonly prefix?: string;
-  /** Which options it takes from a prototype. The others have no effect, and warn. */
-  readonly inherits: "all" | "marked" | "none";
   /** The names whose misspellings throw. */
   readonly strictNames?: readonly string[];
   /** The name of an option that has no default. */
@@ -79,13 +71,10 @@ export interface Entry {
 
 const UNLIMITED = Number.POSITIVE_INFINITY;
 const INTEGER_MAX = Number.MAX_SAFE_INTEGER;
+const DRIFT_FACTOR_MAX = 0.5;
 
 const IN_CONSTRUCTOR = "the constructor of Redlock";
 const IN_ACQUIRE = 'the constructor or an acquire of the Redlock from "redlock-console"';
-
-const isNull = (value: unknown): boolean => value === null;
-/** node-redlock ignores a setting that is not a number. */
-const isNoNumber = (value: unknown): boolean => typeof value !== "number";
 
 /** A default of the constructor that an acquire may override. */
 const PER_LOCK = {
@@ -124,14 +113,9 @@ const parseMaxTtl = integerFrom(TTL_MS_MIN, INTEGER_MAX);
 
 export const OPTIONS: Readonly<Record<string, Option>> = {
   driftFactor: {
-    parse: numberFrom(0, 0.5),
-    entries: {
-      ...PER_LOCK,
-      compatClient: isNoNumber,
-      compatTestClient: isNoNumber,
-      compatAcquire: isNoNumber,
-      compatExtend: "lenient",
-    },
+    parse: numberFrom(0, DRIFT_FACTOR_MAX),
+    entries: { ...PER_LOCK, ...IN_COMPAT },
+    replace: (value) => (typeof value === "number" && value > DRIFT_FACTOR_MAX ? DRIFT_FACTOR_MAX : undefined),
     belongsIn: "the constructor or an acquire",
   },
   retryCount: {
@@ -154,9 +138,9 @@ export const OPTIONS: Readonly<Record<string, Option>> = {
   automaticExtensionThreshold: {
     parse: numberFrom(0, TTL_MS_MAX),
     parseInCompat: numberFrom(-UNLIMITED, TTL_MS_MAX),
-    entries: { ...PER_LOCK, ...IN_COMPAT, compatAcquire: isNoNumber },
+    entries: { ...PER_LOCK, ...IN_COMPAT },
   },
-  nodeTimeoutMs: { parse: numberFrom(1, 60_000), entries: PER_ENGINE, inherited: "lenient" },
+  nodeTimeoutMs: { parse: numberFrom(1, 60_000), entries: PER_ENGINE },
   quorum: { parse: integerFrom(1, INTEGER_MAX), entries: PER_ENGINE, belongsIn: IN_CONSTRUCTOR },
   minValidityMs: { parse: numberFrom(0, TTL_MS_MAX), entries: PER_LOCK, belongsIn: IN_ACQUIRE },
   maxExtensions: { parse: integerFrom(0, UNLIMITED), entries: PER_LOCK, belongsIn: IN_ACQUIRE },
@@ -164,63 +148,51 @@ export const OPTIONS: Readonly<Record<string, Option>> = {
   clockErrorMs: { parse: numberFrom(0, 60_000), entries: PER_ENGINE, belongsIn: IN_CONSTRUCTOR },
   maxTtlMs: {
     parse: parseMaxTtl,
-    entries: { ...PER_ENGINE, client: isNull, compatClient: isNull },
+    entries: PER_ENGINE,
     belongsIn: IN_CONSTRUCTOR,
-    inherited: "like own",
   },
   handOverMs: { parse: integerFrom(1, TTL_MS_MAX), entries: PER_LOCK },
   fencing: { parse: parseFlag, entries: PER_LOCK, belongsIn: IN_ACQUIRE },
   fair: { parse: parseFlag, entries: PER_LOCK },
-  rejectOnLost: { parse: parseFlag, entries: { ...PER_LOCK, tryUsing: isNull }, belongsIn: IN_ACQUIRE },
+  rejectOnLost: { parse: parseFlag, entries: PER_LOCK, belongsIn: IN_ACQUIRE },
   signal: {
     parse: parseSignal,
-    entries: { acquire: (value) => !value, tryUsing: (value) => !value },
-    inherited: "like own",
+    entries: { acquire: "strict", tryUsing: "strict" },
   },
   waitMs: {
     parse: numberFrom(0, TTL_MS_MAX),
     entries: { acquire: "strict", tryUsing: "strict", extend: "strict" },
-    inherited: "like own",
   },
   guard: {
     parse: parseGuard,
     entries: { client: "strict", compatClient: "strict" },
     belongsIn: IN_CONSTRUCTOR,
-    inherited: "like own",
   },
-  coalesce: { parse: parseFlag, entries: { client: "lenient" }, replace: Boolean, inherited: "like own" },
-  clientName: { parse: parseClientName, entries: PER_ENGINE, inherited: "lenient" },
-  identify: { parse: parseFlag, entries: PER_ENGINE, inherited: "lenient" },
+  coalesce: { parse: parseFlag, entries: { client: "strict" } },
+  clientName: { parse: parseClientName, entries: PER_ENGINE },
+  identify: { parse: parseFlag, entries: PER_ENGINE },
   label: { parse: parseLabel, entries: { ...PER_LOCK, takeOver: "strict", compatAcquire: "strict" } },
   intent: { parse: parseIntent, entries: { ...PER_LOCK, compatAcquire: "strict" } },
 
-  "guard.mode": { parse: parseGuardMode, entries: { guard: "strict", guardWithLimit: "strict" } },
+  "guard.mode": { parse: parseGuardMode, entries: { guard: "strict" } },
   // A shorter quarantine than the engine's longest TTL would end while a lost lock is still valid.
   "guard.maxTtlMs": {
     parse: (name, value, current) => {
       if (Number(parseMaxTtl(name, value, current)) >= Number(current.longestTtlMs)) return value;
       throw new RangeError(`${name} must cover the longest TTL that maxTtlMs allows, got ${value}`);
     },
-    entries: { guard: isNull, guardWithLimit: "lenient" },
-    replace: (value, { longestTtlMs }) => {
-      if (longestTtlMs === 0) return undefined;
-      const meantMs = Math.ceil(readDuration(value ?? GUARDED_TTL_MS) ?? 0);
-      return Math.max(Number(longestTtlMs), meantMs <= INTEGER_MAX ? meantMs : 0);
-    },
+    entries: { guard: "lenient" },
+    // Only a valid value that is too low is replaced. Any other throws again here.
+    replace: (value, current) =>
+      Math.max(Number(parseMaxTtl("guard.maxTtlMs", value, current)), Number(current.longestTtlMs)),
     belongsIn: "the object guard",
   },
 
-  onLost: { parse: parseCallback, entries: { keepAlive: "lenient" }, belongsIn: "keepAlive()" },
-  onExtend: { parse: parseCallback, entries: { keepAlive: "lenient" }, inherited: "like own" },
-  onRetry: { parse: parseCallback, entries: { keepAlive: "lenient" } },
+  onLost: { parse: parseCallback, entries: { keepAlive: "strict" }, belongsIn: "keepAlive()" },
+  onExtend: { parse: parseCallback, entries: { keepAlive: "strict" } },
+  onRetry: { parse: parseCallback, entries: { keepAlive: "strict" } },
 
-  // A timer with an invalid delay fires at once, which would end locks that are in use.
-  graceMs: {
-    parse: numberFrom(0, UNLIMITED),
-    entries: { shutdown: "lenient" },
-    replace: readDuration,
-    belongsIn: "shutdown()",
-  },
+  graceMs: { parse: numberFrom(0, UNLIMITED), entries: { shutdown: "strict" }, belongsIn: "shutdown()" },
   closeClients: { parse: parseFlag, entries: { shutdown: "strict" } },
 };
 
@@ -229,30 +201,20 @@ const SETTING_NAMES = Object.entries(OPTIONS)
   .filter(([name, { entries }]) => (entries.client ?? entries.acquire) && name !== "label" && name !== "intent")
   .map(([name]) => name);
 
-const GUARD: Entry = {
-  title: "guard",
-  prefix: "guard.",
-  inherits: "all",
-  strictNames: ["maxTtlMs"],
-  requires: "mode",
-  isClosed: true,
-};
-const COMPAT = { inherits: "all", isCompat: true, acceptsNull: true } as const;
+const COMPAT = { isCompat: true, acceptsNull: true } as const;
 
 export const ENTRIES: Readonly<Record<EntryName, Entry>> = {
-  client: { title: "new Redlock()", inherits: "marked", strictNames: SETTING_NAMES },
+  client: { title: "new Redlock()", strictNames: SETTING_NAMES },
   /** `RedlockEngine`, which programs reach through `createTestRedlock`. */
-  engine: { title: "a test client", inherits: "none", strictNames: SETTING_NAMES },
-  /** The guard of a client without `maxTtlMs`. Its own `maxTtlMs` then limits the client's TTLs. */
-  guard: GUARD,
-  guardWithLimit: GUARD,
+  engine: { title: "a test client", strictNames: SETTING_NAMES },
+  guard: { title: "guard", prefix: "guard.", strictNames: ["maxTtlMs"], requires: "mode", isClosed: true },
   /** Also `tryAcquire` and `using`. */
-  acquire: { title: "an acquire", inherits: "marked", strictNames: SETTING_NAMES },
-  tryUsing: { title: "tryUsing()", inherits: "none", strictNames: SETTING_NAMES, acceptsNull: true },
-  extend: { title: "extend()", inherits: "marked", strictNames: SETTING_NAMES },
-  takeOver: { title: "takeOver()", inherits: "all" },
-  keepAlive: { title: "keepAlive()", inherits: "marked", acceptsNull: true },
-  shutdown: { title: "shutdown()", inherits: "all", strictNames: ["closeClients"], isClosed: true },
+  acquire: { title: "an acquire", strictNames: SETTING_NAMES },
+  tryUsing: { title: "tryUsing()", strictNames: SETTING_NAMES, acceptsNull: true },
+  extend: { title: "extend()", strictNames: SETTING_NAMES },
+  takeOver: { title: "takeOver()" },
+  keepAlive: { title: "keepAlive()", acceptsNull: true },
+  shutdown: { title: "shutdown()", strictNames: ["closeClients"], isClosed: true },
   compatClient: { ...COMPAT, title: "new Redlock() of redlock-console/compat", acceptsNull: false },
   compatTestClient: { ...COMPAT, title: "a test client of redlock-console/compat" },
   /** Also `using`. */

@@ -80,9 +80,3 @@ export function parseGuardMode(name: string, value: unknown): string {
   if (value === "auto" || value === "full" || value === "connection" || value === "off") return value;
   throw new TypeError(`${name} must be auto, full, connection, off, got ${value}`);
 }
-
-/** @returns the number in a value such as `"20000"` from the environment; undefined if it has none, or a negative one */
-export function readDuration(value: unknown): number | undefined {
-  const isNumeric = typeof value === "number" || (typeof value === "string" && value.trim() !== "");
-  return isNumeric && Number(value) >= 0 ? Number(value) : undefined;
-}

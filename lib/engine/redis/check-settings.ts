@@ -17,10 +17,9 @@ export function checkSettings(given: RedlockSettings): RedlockSettings {
   const { maxTtlMs } = settings;
   const { mode } = settings.guard;
   const longestTtlMs = isFullMode(mode) ? longestTtlToCover(maxTtlMs) : 0;
-  const entry = maxTtlMs === undefined ? "guard" : "guardWithLimit";
   const warnings = new Map<string, string>();
   const collect = (id: string, message: string): void => void warnings.set(id, message);
-  const guard = { ...checkOptions(entry, settings.guard, collect, { longestTtlMs }), mode };
+  const guard = { ...checkOptions("guard", settings.guard, collect, { longestTtlMs }), mode };
   if (guard.maxTtlMs === undefined && longestTtlMs > GUARDED_TTL_MS) {
     guard.maxTtlMs = longestTtlMs;
     collect(

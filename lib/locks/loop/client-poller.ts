@@ -104,14 +104,14 @@ export class ClientPoller {
   /**
    * Adds a client's report to its hold. In the `gap` of a failover, two masters may have accepted locks. A hold that
    * began then may have been on the former master only, where no reading saw it. It can be recorded as lost if its
-   * client reports a release that the nodes did not show (`late_release`), with an exact start time.
+   * client reports a release that the nodes did not show (`late_release`).
    */
   noteReport(resource: string, fingerprint: string, report: HoldReport): void {
     const { options, store, serverEvents, view } = this.#parts;
     const startedAt = report.startedAt + view.epochOffsetMs;
     const isInGap = ({ gap }: ServerEvent): boolean =>
       gap !== undefined && gap.from <= startedAt && startedAt <= gap.until;
-    const failover = report.kind === "late_release" && report.isExact ? serverEvents.list().find(isInGap) : undefined;
+    const failover = report.kind === "late_release" ? serverEvents.list().find(isInGap) : undefined;
     if (failover) store.holds.noteUnseenLoss(resource, fingerprint, report, failover.id, options.clock.now());
     store.holds.noteReport(resource, fingerprint, report, options.clock.now());
   }

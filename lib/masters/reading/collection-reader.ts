@@ -224,13 +224,10 @@ export class CollectionReader {
     return typeof length === "number" ? length : null;
   }
 
-  /** @returns "" for a missing field, and null if no command reads one */
+  /** @returns "" for a missing field, and null if the command is refused */
   async #copyField(key: Argument, field: Bytes): Promise<Bytes | null> {
-    for (const command of ["HMGET", "HGET"]) {
-      const reply = await this.#askAllowed(command, key, Buffer.from(field, "latin1"));
-      if (reply !== undefined) return bytesIn([reply].flat())[0] ?? "";
-    }
-    return null;
+    const reply = await this.#askAllowed("HMGET", key, Buffer.from(field, "latin1"));
+    return reply === undefined ? null : (bytesIn([reply].flat())[0] ?? "");
   }
 
   /**

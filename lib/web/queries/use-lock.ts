@@ -29,12 +29,7 @@ function getLiveRefreshMs(lock: LockDetail | undefined): number {
 export function useLock(id: string): Loadable<Timed<LockDetail>> {
   useWatchedLock(id);
   const { state, staleBecause } = useConnection();
-  const { cache } = useSWRConfig();
-  // Only the first request is urgent.
-  const read = async (key: string): Promise<Timed<LockDetail>> => {
-    const query = cache.get(key)?.data === undefined ? {} : { shared: "true" as const };
-    return timed(await call("GET /locks/{id}", { params: { id }, query }));
-  };
+  const read = async (): Promise<Timed<LockDetail>> => timed(await call("GET /locks/{id}", { params: { id } }));
   const answer = useSWR(keys.lock(id), read, {
     refreshInterval: state === "live" ? getLiveRefreshMs : REFRESH_WHILE_POLLING_MS,
   });

@@ -46,7 +46,6 @@ const CHANGES: Readonly<Record<string, Change>> = {
   "POST /cluster/nodes/{node}/faults": admin,
   "DELETE /cluster/nodes/{node}/faults": admin,
   "POST /demonstration": admin,
-  "POST /lab/scenarios/{scenario}/runs": admin,
   "POST /lab/runs": admin,
   "DELETE /lab/runs/{run}": admin,
   "POST /lab/runs/{run}/driver": admin,

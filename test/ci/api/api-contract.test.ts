@@ -169,15 +169,15 @@ test("GET /audit finds by time, actor, action and resource", async () => {
 describe("the Quorum Lab", () => {
   beforeAll(() => bundleLabClient(fileURLToPath(new URL("../../..", import.meta.url)).replace(/\/$/, "")));
 
-  test("GET /lab/scenarios, POST /lab/scenarios/{id}/runs, GET /lab/runs/{id}", async () => {
-    const { scenarios } = (await ask("GET /lab/scenarios")).data;
+  test("GET /lab, POST /lab/runs, GET /lab/runs/{id}", async () => {
+    const { scenarios } = (await ask("GET /lab")).data;
     expect(scenarios).toContainEqual(expect.objectContaining({ id: "five-masters", title: TEXT, expected: TEXT }));
-    const run = await ask("POST /lab/scenarios/five-masters/runs");
+    const run = await ask("POST /lab/runs", { scenario: "five-masters" });
     expect(run).toMatchObject({ status: 200, data: { scenario: "five-masters", seed: NUMBER } });
     const { id } = run.data;
     expect((await ask(`GET /lab/runs/${id}`)).data).toMatchObject({ id, events: expect.any(Array) });
     await ask(`DELETE /lab/runs/${id}`);
-    expect(await ask("POST /lab/scenarios/nonsense/runs")).toMatchObject(refused(404, "not_found"));
+    expect(await ask("POST /lab/runs", { scenario: "nonsense" })).toMatchObject(refused(400, "invalid_request"));
     expect(await ask("GET /lab/runs/nonsense")).toMatchObject(refused(404, "not_found"));
   });
 });
@@ -270,7 +270,7 @@ test("GET /api/openapi.json describes every path", async () => {
   const cluster = "/cluster /cluster/bootstrap /cluster/nodes/{node}/faults /events /audit";
   const locks = "/locks /locks/{id} /locks/bulk/force-expire";
   const verbs = ["extend", "release", "force-expire", "revoke"].map((verb) => `/locks/{id}/${verb}`).join(" ");
-  const lab = "/lab/scenarios /lab/scenarios/{scenario}/runs /lab/runs/{run}";
+  const lab = "/lab /lab/runs /lab/runs/{run}";
   const expected = `${cluster} ${locks} ${verbs} ${lab}`.split(" ").map((path) => `/api/v1${path}`);
   expect(Object.keys(paths)).toEqual(expect.arrayContaining([...expected, "/healthz", "/readyz", "/metrics"]));
 });

@@ -109,13 +109,16 @@ test("a closed port, an invalid URL and an invalid token exit with 2, and no sec
   }
 });
 
-test.each(["http", "https"])("a dead proxy for %s is named as the cause, without its password", async (scheme) => {
-  const variable = `${scheme.toUpperCase()}_PROXY`;
-  const env = { [variable]: `http://ann:SECRET@127.0.0.1:${await freePort()}` };
-  const { code, err } = await cli.run(["acquire", "job", "--url", `${scheme}://console.invalid`], env);
-  expect([code, err]).toEqual([2, expect.stringContaining(`proxy in ${variable} cannot be reached (ECONNREFUSED)`)]);
-  expect(err).not.toMatch(/SECRET|Check the URL/);
-});
+test.each(["http", "https"])(
+  "a dead proxy for %s is named as a possible cause, without its password",
+  async (scheme) => {
+    const variable = `${scheme.toUpperCase()}_PROXY`;
+    const env = { [variable]: `http://ann:SECRET@127.0.0.1:${await freePort()}` };
+    const { code, err } = await cli.run(["acquire", "job", "--url", `${scheme}://console.invalid`], env);
+    expect([code, err]).toEqual([2, expect.stringMatching(`ECONNREFUSED.*any proxy in .*${variable}`)]);
+    expect(err).not.toMatch(/SECRET/);
+  },
+);
 
 test("a load balancer's cookies are returned until it deletes them", async () => {
   const returned: unknown[] = [];

@@ -35,7 +35,6 @@ import {
   MeasurementRecorder,
   readHolds,
   readHoldsOf,
-  readHoldTrend,
   readMoment,
   readStats,
 } from "@/lib/history";
@@ -254,7 +253,7 @@ describeStores("stored data", (newPlace) => {
     });
   });
 
-  test("a released database of migration 0005 still shows its stuck locks and hold times", async () => {
+  test("a released database of migration 0005 still shows its stuck locks, and keeps its hold times", async () => {
     const place = await newPlace();
     loadSample(place, "961c706c");
     expect(await withConnection(place, "raw", readSchemaVersion)).toBe("0005_problem_status");
@@ -263,10 +262,9 @@ describeStores("stored data", (newPlace) => {
       expect((await readMoment(store, NOW + 5000, Date.now())).locks).toMatchObject([
         { resource: "job", status: "blocking", severity: "warning", evidence: ["queue_stalled"] },
       ]);
-      expect(await readHoldTrend(store, "orders:1", NOW)).toEqual({
-        name: "orders:*",
-        times: [{ at: NOW, holds: 100, p50: 50, p99: 99 }],
-      });
+      expect(await store.database.selectFrom("hold_times").select(["name", "p50", "p99"]).execute()).toEqual([
+        { name: "orders:*", p50: 50, p99: 99 },
+      ]);
     });
   });
 

@@ -11,7 +11,6 @@ import {
   MeasurementRecorder,
   readHolds,
   readHoldsOf,
-  readHoldTrend,
   readRecentHolds,
   readStats,
   trimStore,
@@ -74,7 +73,6 @@ describeStores("holds", (newPlace) => {
     }
     const { patterns } = await readStats(store, { from: now - HOUR_MS, to: now }, now, "orders:*");
     expect(patterns).toMatchObject([{ examples: { expired: [{ resource: "orders:slow", heldMs: 30_000 }] } }]);
-    expect((await readHoldTrend(store, "report", now)).times).toMatchObject([{ holds: 1, p50: 10 }]);
   });
 
   test("a range has at most 200 patterns, and one for the rest", async () => {

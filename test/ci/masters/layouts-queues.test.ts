@@ -114,8 +114,7 @@ test("a trace names huey's field and a call that clears only that field", async 
 
 test.each([
   ["~* +@all -hget", true],
-  ["~* +@all -hmget", true],
-  ["~* +@all -hget -hmget", false],
+  ["~* +@all -hmget", false],
   ["~*:lock ~redlock:* +@all", false],
 ])("with the rights %s, a BullMQ worker has its name: %s", async (rights, isNamed) => {
   const key = await start("bullmq");

@@ -18,11 +18,11 @@ async function start(nodeCount: number, seed = 1) {
   return { simulation, inventory };
 }
 
-test.for(SETUPS)("a holder that finishes during an outage does not overlap its waiter: %o", async (setup) => {
-  const { simulation, inventory } = await start(setup.nodeCount);
+test.for([1, 5])("a holder that finishes during an outage does not overlap its waiter: %i nodes", async (count) => {
+  const { simulation, inventory } = await start(count);
   const { at, worker, restartNodes, incidents } = simulation;
-  at(0, () => worker("first", setup).acquire(LOCK, { ttl: 30, releaseAfter: 6 }));
-  const waiter = worker("second", setup);
+  at(0, () => worker("first").acquire(LOCK, { ttl: 30, releaseAfter: 6 }));
+  const waiter = worker("second");
   // The waiter is back before the console tracks the keys again, so only its report dates its hold.
   for (const master of simulation.masters) master.onChange(() => waiter.retry(LOCK));
   at(1, () => waiter.wait(LOCK, { ttl: 30, releaseAfter: 6 }));
@@ -73,7 +73,9 @@ test.for(SETUPS)("every overlap that is ever stated as a fact is in the clients'
     }
     count += facts.size;
   }
-  expect(count).toBeGreaterThan(15);
+  // The inexact times of an engine before 0.3 prove nothing.
+  if (setup.isReleasedVersion) expect(count).toBe(0);
+  else expect(count).toBeGreaterThan(15);
 });
 
 /** Delayed votes, late reports and restarts, among holders that sometimes outlast their TTL. */

@@ -26,7 +26,7 @@ test("headers reach the receiver, and neither they nor its address are stored or
   await gone.close();
   world.webhooks = [{ url: gone.url }];
   const other = world.start();
-  expect(await other.sendTest()).toBe("Webhook unreachable (ECONNREFUSED).");
+  expect(await other.sendTest()).toBe("Webhook or proxy unreachable (ECONNREFUSED).");
   const rows = await world.store.database.selectFrom("store_values").selectAll().execute();
   expect(JSON.stringify([rows, await list(), await other.list()])).not.toContain(WEBHOOK_SECRET);
 });

@@ -14,14 +14,7 @@ import { sleep } from "../../tools/bench/support/bench";
 
 const PATH = "/locks-console";
 const LIVE_READS = ["/cluster", "/locks", "/locks/orders%3A42", "/causes", "/alerts", "/clients"];
-const OTHER_READS = [
-  "/audit",
-  "/history",
-  "/incidents",
-  "/rules",
-  "/locks/orders%3A42/notes",
-  "/locks/orders%3A42/hold-times",
-];
+const OTHER_READS = ["/audit", "/history", "/incidents", "/rules", "/locks/orders%3A42/notes"];
 const PATIENCE_MS = 90_000;
 
 const running: { stop(): Promise<unknown> }[] = [];

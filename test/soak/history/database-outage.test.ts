@@ -99,7 +99,7 @@ async function expectOutage(rulesLoaded: boolean): Promise<void> {
   const statuses = await callEveryEndpoint();
   for (const path of ["locks", "locks/{id}", "causes", "cluster", "clients", "incidents", "alerts", "discovery"])
     expect.soft(statuses[`GET /${path}`], path).toBe(200);
-  for (const path of ["audit", "history", "history/moment", "locks/{id}/notes", "locks/{id}/hold-times"])
+  for (const path of ["audit", "history", "history/moment", "locks/{id}/notes"])
     expect.soft(statuses[`GET /${path}`], path).toBe(503);
   expect(statuses).toMatchObject({ "POST /locks": 503, "POST /rules": 503, "GET /rules": rulesLoaded ? 200 : 503 });
   expect((await read("cluster")).databaseOutage).toMatchObject({ rulesLoaded });

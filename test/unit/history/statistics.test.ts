@@ -13,7 +13,7 @@ import {
   statsSchema,
 } from "@/lib/contract";
 import { Store, writeValue } from "@/lib/database";
-import { HoldRecorder, LearnedSync, readHoldTrend, readLearned, readStats } from "@/lib/history";
+import { HoldRecorder, LearnedSync, readLearned, readStats } from "@/lib/history";
 
 /** Twenty seconds into a minute. */
 const START = 1_800_000_020_000;
@@ -80,7 +80,7 @@ async function startConsole() {
     }
     return read();
   };
-  return { store, learned, findFamily, recorder, read, play };
+  return { store, learned, recorder, read, play };
 }
 
 test("holds whose keys had several owners make their family's figures an estimate", async () => {
@@ -169,7 +169,7 @@ test("a holder that still blocks a lock is its top holder, and does not make it 
 });
 
 test("stored patterns keep their totals in a merge, and still open", async () => {
-  const { play, read, learned, store, findFamily } = await startConsole();
+  const { play, read, learned } = await startConsole();
   const articles = repeat(400, (index) => hold(`lock:article:${slug(index)}:edit`, 0, 50));
   await play(3, [...articles, ...repeat(25, (index) => hold("lock:payments:7", 100 * index, 50))]);
   learned.add("lock:article:*:edit");
@@ -177,9 +177,6 @@ test("stored patterns keep their totals in a merge, and still open", async () =>
   expect(await read()).toMatchObject([merged, { pattern: "lock:payments:*", holds: 25 }]);
   expect(await read("lock:article:g:edit")).toMatchObject([
     { ...merged, steps: [{ holdMs: { p50: expect.closeTo(50, -1) } }] },
-  ]);
-  expect((await readHoldTrend(store, "lock:article:new:edit", START, findFamily)).times).toMatchObject([
-    { holds: 400 },
   ]);
 });
 

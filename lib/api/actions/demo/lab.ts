@@ -1,8 +1,6 @@
 import {
   AppError,
   endpoint,
-  LAB_SCENARIOS,
-  type LabRunBody,
   labAudienceSchema,
   labCommandAnswerSchema,
   labCommandBodySchema,
@@ -10,9 +8,6 @@ import {
   labRunBodySchema,
   labRunParamsSchema,
   labRunSchema,
-  labScenarioParamsSchema,
-  labScenarioRunBodySchema,
-  labScenariosSchema,
   labSchema,
   labViewerQuerySchema,
 } from "@/lib/contract";
@@ -31,29 +26,6 @@ export const readLab = endpoint("GET /lab", {
   },
 });
 
-export const listLabScenarios = endpoint("GET /lab/scenarios", {
-  summary: "List lab scenarios and their availability",
-  answer: labScenariosSchema,
-  async run(_, { console: { lab } }: ActionContext) {
-    const { unavailableBecause, scenarios } = await lab.view();
-    return { unavailableBecause, scenarios };
-  },
-});
-
-export const startLabScenario = endpoint("POST /lab/scenarios/{scenario}/runs", {
-  summary: "Run a scenario, like POST /api/v1/lab/runs; the body is optional",
-  role: "admin",
-  errors: ["not_found", "forbidden", "lab_busy", "lab_unavailable"],
-  params: labScenarioParamsSchema,
-  body: labScenarioRunBodySchema,
-  answer: labRunSchema,
-  async run({ params, body }, context: ActionContext) {
-    const scenario = LAB_SCENARIOS.find((id) => id === params.scenario);
-    if (scenario !== undefined) return start(context, { ...body, scenario });
-    throw new AppError("not_found", `Unknown scenario. Available: ${LAB_SCENARIOS.join(", ")}.`);
-  },
-});
-
 /** Answers at once; the run goes on. */
 export const startLabRun = endpoint("POST /lab/runs", {
   summary: "Run a scenario on dedicated processes; one run at a time",
@@ -61,16 +33,14 @@ export const startLabRun = endpoint("POST /lab/runs", {
   errors: ["forbidden", "lab_busy", "lab_unavailable"],
   body: labRunBodySchema,
   answer: labRunSchema,
-  run: async ({ body }, context: ActionContext) => start(context, body),
+  async run({ body }, context: ActionContext) {
+    const { viewer: _, ...details } = body;
+    return recorded(context, { action: "lab.started", target: body.scenario, details }, async () => {
+      const answer = await context.console.lab.start(body);
+      return { answer, outcome: "started", details: { run: answer.id, seed: answer.seed, n: answer.n } };
+    });
+  },
 });
-
-function start(context: ActionContext, body: LabRunBody) {
-  const { viewer: _, ...details } = body;
-  return recorded(context, { action: "lab.started", target: body.scenario, details }, async () => {
-    const answer = await context.console.lab.start(body);
-    return { answer, outcome: "started", details: { run: answer.id, seed: answer.seed, n: answer.n } };
-  });
-}
 
 export const readLabRun = endpoint("GET /lab/runs/{run}", {
   summary: "Get the events of a run; the last ten runs are kept",

@@ -22,7 +22,6 @@ import {
   historySchema,
   holdListSchema,
   holdsQuerySchema,
-  holdTrendSchema,
   type IncidentList,
   incidentListSchema,
   incidentsQuerySchema,
@@ -46,7 +45,6 @@ import {
   readHistory,
   readHolds,
   readHoldsOf,
-  readHoldTrend,
   readIncidents,
   readIncidentsOf,
   readMoment,
@@ -94,12 +92,6 @@ export const listLocks = endpoint("GET /locks", {
 export const readLock = endpoint("GET /locks/{id}", {
   summary: "Get the per-node state of a lock, even if it is free",
   params: lockParamsSchema,
-  query: z.strictObject({
-    shared: z
-      .literal("true")
-      .optional()
-      .describe("Has no effect: concurrent requests always share a reading that begins after them."),
-  }),
   answer: lockDetailSchema,
   run: ({ params: { resource } }, context: ActionContext) =>
     share(context, ["lock", resource], () => readDetail(resource, context)),
@@ -208,17 +200,6 @@ export const readClient = endpoint("GET /clients/{id}", {
       held: client.held.filter(({ resource }) => maySee(resource)),
       awaited: client.awaited.filter(({ resource }) => maySee(resource)),
     };
-  },
-});
-
-export const readHoldTimes = endpoint("GET /locks/{id}/hold-times", {
-  summary: "Get hold times of similarly named locks over the last seven days",
-  params: lockParamsSchema,
-  answer: holdTrendSchema,
-  async run({ params: { resource } }, context: ActionContext) {
-    const { inventory, store, wallClock } = context.cluster;
-    if (!keyFilterOf(context)(resource)) return { name: null, times: [] };
-    return readHoldTrend(store, resource, Math.round(wallClock()), inventory.familyOf);
   },
 });
 

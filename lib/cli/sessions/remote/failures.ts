@@ -32,7 +32,10 @@ export function explainTransportError(error: unknown, url: string): ConsoleError
   if (name === "ProxyError") return new ConsoleError("usage", `Cannot connect to ${url}. ${message}`);
   const { code = "", message: reason = message } = (cause ?? {}) as Partial<NodeJS.ErrnoException>;
   if (NOT_CONNECTED.includes(code))
-    return new ConsoleError("usage", `Cannot connect to ${url} (${code}). Check the URL, and that the console runs.`);
+    return new ConsoleError(
+      "usage",
+      `Cannot connect to ${url} (${code}). Check the URL and any proxy in HTTP_PROXY or HTTPS_PROXY, and that the console runs.`,
+    );
   if (/CERT|UNABLE_TO_VERIFY/.test(code))
     return new ConsoleError(
       "usage",

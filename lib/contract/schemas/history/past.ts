@@ -122,24 +122,6 @@ export const usualSchema = z
   })
   .meta({ title: "Baseline" });
 
-/** How long locks with similar names were held, for those that ended in the ten minutes from `at` on. */
-export const holdTrendSchema = z
-  .strictObject({
-    name: z.string().nullable().describe("A pattern such as `orders:*`; null for a name without one."),
-    times: z
-      .array(
-        z.strictObject({
-          at: epochMs.describe("Start of the step (Unix time in ms)."),
-          holds: z.number().int().positive().describe("Number of holds that ended in the step."),
-          p50: z.number().nonnegative().describe("Median hold time (ms)."),
-          p99: z.number().nonnegative().describe("99th percentile of hold times (ms)."),
-        }),
-      )
-      .describe("Hold times in steps of ten minutes."),
-  })
-  .meta({ title: "HoldTrend" });
-
-export type HoldTrend = z.infer<typeof holdTrendSchema>;
 export type LockEvent = z.infer<typeof lockEventSchema>;
 export type Evidence = z.infer<typeof evidenceSchema>;
 export type Usual = z.infer<typeof usualSchema>;

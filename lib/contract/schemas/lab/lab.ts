@@ -66,12 +66,6 @@ export const labDriverBodySchema = z.strictObject({ viewer: viewerSchema });
 
 export const labRunParamsSchema = z.object({ run: z.string().min(1).max(64).describe("Run ID.") });
 
-export const labScenarioParamsSchema = z.object({
-  scenario: z.string().describe("Scenario ID, from `GET /lab/scenarios`."),
-});
-/** For a run whose scenario is in the path. */
-export const labScenarioRunBodySchema = labRunBodySchema.omit({ scenario: true });
-
 /** Milliseconds since the run began, on one monotonic clock for all processes. */
 const common = { atMs: z.number() };
 const asked = {
@@ -329,9 +323,6 @@ export const labSchema = z
     audience: labAudienceSchema.describe("The open lab pages."),
   })
   .meta({ title: "LabOverview" });
-
-/** The scenarios, and whether they can be played here. */
-export const labScenariosSchema = labSchema.pick({ unavailableBecause: true, scenarios: true });
 
 export type LabScenarioId = (typeof LAB_SCENARIOS)[number];
 export type LabRunBody = z.infer<typeof labRunBodySchema>;

@@ -48,15 +48,9 @@ function proveByUse(hold: HoldDraft, at: number): void {
   record.provenFrom ??= Math.ceil(isOtherLibrary ? quorumAt : Math.min(at, findGrantDeadline(hold)));
 }
 
-export function proveByReport(hold: HoldDraft, { kind, at, receivedAt, startedAt, isExact }: HoldReport): void {
-  const { record } = hold;
-  // Earlier versions of the client (`isExact` is false) include the wait for votes: their start is too early by up to
-  // that wait, and their release of a valid lock is too late by as much.
-  const errorMs = isExact ? 0 : findVoteWaitMs(record);
-  proveStart(record, Math.min(receivedAt, startedAt + errorMs, isExact ? ALWAYS : findGrantDeadline(hold)));
-  // A release gets that correction only if the lock may still have been valid.
-  const mayBeEarlier = kind === "late_release" && at - errorMs < (record.expiresAt ?? ALWAYS);
-  proveActivity(record, mayBeEarlier ? at - errorMs : at);
+export function proveByReport({ record }: HoldDraft, { at, receivedAt, startedAt }: HoldReport): void {
+  proveStart(record, Math.min(receivedAt, startedAt));
+  proveActivity(record, at);
 }
 
 /** Records that the holder had not finished at this time. */

@@ -36,11 +36,6 @@ export interface HoldReport {
   readonly receivedAt: number;
   /** The latest time at which the hold can have started, according to the client. */
   readonly startedAt: number;
-  /**
-   * True if the client measures holds from the grant to the call of `release`. False for earlier versions, which also
-   * count the time that the nodes took to answer the acquire and the release.
-   */
-  readonly isExact: boolean;
 }
 
 /** What is known about clients, the processes that use this project's engine. Every method answers from memory. */

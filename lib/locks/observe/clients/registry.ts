@@ -509,7 +509,9 @@ export class ClientRegistry implements ClientDirectory {
     const reportedAt = this.#setup.clock.now();
     client.noteReport(reportedAt);
     const { id, name, host, pid } = client.view;
-    const source = { client: { id, name, host, pid }, receivedAt: reportedAt, isExact: report.hasExactTimes === true };
+    const source = { client: { id, name, host, pid }, receivedAt: reportedAt };
+    // Times that include the wait for votes would prove overlaps that did not happen.
+    const isTimed = askedAt !== undefined && report.hasExactTimes === true;
     client.serverLists = (report.serverLists ?? [])
       .filter((list) => list.database === database && list.count >= Math.max(1, list.ids.length))
       .slice(0, SERVER_LISTS_MAX)
@@ -529,7 +531,7 @@ export class ClientRegistry implements ClientDirectory {
         askedAt: askedAt ?? before?.askedAt ?? null,
       };
       setBounded(client.holds, hold.fingerprint, { ...escapeLabel(hold), ...times }, 2 * ENTRIES_MAX);
-      if (askedAt === undefined) continue;
+      if (!isTimed) continue;
       for (const resource of hold.resources)
         this.#setup.onReport(resource, hold.fingerprint, {
           kind: "claim",
@@ -540,7 +542,7 @@ export class ClientRegistry implements ClientDirectory {
         });
     }
     for (const release of report.lateReleases ?? []) {
-      if (askedAt === undefined || release.database !== database) continue;
+      if (!isTimed || release.database !== database) continue;
       for (const resource of release.resources)
         this.#setup.onReport(resource, release.fingerprint, {
           kind: "late_release",

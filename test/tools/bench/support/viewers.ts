@@ -9,7 +9,7 @@ type Polls = Readonly<Record<string, number>>;
 const RARE_POLLS: Polls = { incidents: 15_000, "../../readyz": 5000 };
 export const OVERVIEW = {
   stream: "events?limit=0&figures=slow&with=alerts,causes,families,review&families=q%3D%26open%3D",
-  polls: { ...RARE_POLLS, "locks/{lock}?shared=true": 5000 },
+  polls: { ...RARE_POLLS, "locks/{lock}": 5000 },
 };
 /** A script that streams the list and polls the rest. */
 export const STREAMING_SCRIPT = {
