@@ -2,7 +2,7 @@
 
 import * as z from "zod";
 import { describeFileError } from "@/lib/engine/node-url";
-import { describeSyntaxError, findDuplicateKeys, findEntry, findPosition } from "./json-position";
+import { describeSyntaxError, findDuplicateKeys, findEntryLine } from "./json-position";
 import type { ListSchema, ReadContext } from "./setting";
 
 interface ListOptions {
@@ -122,7 +122,7 @@ function parseJson(
 ): ReturnType<typeof readJson> {
   const json = content.replace(STRING_OR_LAST_COMMA, (_, string?: string) => string ?? " ");
   const locate: Locate = (index, field) =>
-    path === undefined ? "" : ` (${path}, line ${findPosition(json, findEntry(json, index, field)).line})`;
+    path === undefined ? "" : ` (${path}, line ${findEntryLine(json, index, field)})`;
   try {
     const parsed: unknown = JSON.parse(json, trimmed);
     for (const sentence of describeDuplicateKeys(json, path)) warn(sentence);
@@ -134,8 +134,7 @@ function parseJson(
 
 function describeDuplicateKeys(json: string, path: string | undefined): string[] {
   const duplicates = findDuplicateKeys(json);
-  const sentences = duplicates.slice(0, DUPLICATE_WARNINGS_MAX).map(({ name, offset }) => {
-    const { line, column } = findPosition(json, offset);
+  const sentences = duplicates.slice(0, DUPLICATE_WARNINGS_MAX).map(({ name, line, column }) => {
     const place = `${path === undefined ? "" : `${path}, `}line ${line}, column ${column}`;
     return `${FIELD_NAME.test(name) ? `"${name}"` : "a key"} is repeated in one object, and only its last value applies. Keep one. (${place})`;
   });

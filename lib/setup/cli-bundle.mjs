@@ -4,9 +4,8 @@ import { chmodSync, existsSync, mkdirSync, mkdtempSync, readdirSync, renameSync,
 import { join } from "node:path";
 import { fingerprintOf } from "./build.mjs";
 import { runProgram } from "./children.mjs";
-import { ensureDependencies } from "./dependencies.mjs";
+import { ensureDependencies, isInstalled } from "./dependencies.mjs";
 import { withLock } from "./lock.mjs";
-import { isInstalled } from "./locked-packages.mjs";
 import { lastLines, SetupError } from "./sentences.mjs";
 
 const SOURCES = ["lib", "package.json", "package-lock.json", "tsconfig.json"];
@@ -19,7 +18,7 @@ const OUTPUT_LINES = 40;
  * Installs the packages and bundles lib/cli, unless both are up to date. Prints nothing to standard output.
  *
  * @param {string} root the project's folder
- * @param {import("./locked-packages.mjs").Scope} scope the packages to install
+ * @param {import("./dependencies.mjs").Scope} scope the packages to install
  * @returns {Promise<string>} the module that exports `main`
  * @throws {SetupError}
  */

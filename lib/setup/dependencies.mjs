@@ -1,9 +1,22 @@
-import { accessSync, constants, existsSync, lstatSync, realpathSync, rmSync } from "node:fs";
+import { createHash } from "node:crypto";
+import {
+  accessSync,
+  constants,
+  existsSync,
+  lstatSync,
+  readFileSync,
+  realpathSync,
+  rmSync,
+  writeFileSync,
+} from "node:fs";
 import { dirname, join } from "node:path";
 import { findOnPath, runProgram } from "./children.mjs";
-import { findMissing, isInstalled } from "./locked-packages.mjs";
 import { SetupError, withProgress } from "./sentences.mjs";
 
+/** @typedef {"product" | "all"} Scope the packages of the root package.json, or also those of test/package.json */
+
+/** Has the scope and the lockfile's hash of the last complete install. */
+const STAMP = "node_modules/.installed";
 /** npm's settings for the connection to the registry. The others in the environment belong to the npm that started this process. */
 const NPM_SETTINGS_KEPT =
   /^npm_config_(registry|proxy|http_proxy|https_proxy|noproxy|no_proxy|cafile|ca|strict_ssl|cache|offline|prefer_offline|userconfig|globalconfig|_.*|.*:.*)$/i;
@@ -21,7 +34,7 @@ const NETWORK_CODES =
  * Installs packages in the versions of package-lock.json, unless they are there already.
  *
  * @param {string} root the project's folder
- * @param {import("./locked-packages.mjs").Scope} scope
+ * @param {Scope} scope
  * @returns {Promise<void>}
  * @throws {SetupError} no network, no permission, no space, no npm
  */
@@ -29,15 +42,31 @@ export async function ensureDependencies(root, scope) {
   if (isInstalled(root, scope)) return;
   requireOwnFolder(join(root, "node_modules"));
   requireWritable(root);
-  if (isInstalled(root, "product")) {
-    // npm would accept a package that an interrupted install has only partly unpacked.
-    for (const path of findMissing(root, scope)) rmSync(join(root, path), { recursive: true, force: true });
-    // Unlike `npm ci`, this keeps the installed packages, which a running console may be using.
+  const hasProduct = isInstalled(root, "product");
+  rmSync(join(root, STAMP), { force: true });
+  // Unlike `npm ci`, this keeps the installed packages, which a running console may be using.
+  if (hasProduct)
     await install(root, "Adding the packages for checks and tests", ["install", "--no-save", "--package-lock"]);
-    if (isInstalled(root, scope)) return;
-  }
-  const command = scope === "product" ? ["ci", "--workspaces=false"] : ["ci"];
-  await install(root, "Installing dependencies from package-lock.json", command);
+  else
+    await install(
+      root,
+      "Installing dependencies from package-lock.json",
+      scope === "all" ? ["ci"] : ["ci", "--workspaces=false"],
+    );
+  writeFileSync(join(root, STAMP), toStamp(root, scope));
+}
+
+/** @param {string} root @param {Scope} scope @returns {boolean} */
+export function isInstalled(root, scope) {
+  const file = join(root, STAMP);
+  return existsSync(file) && [toStamp(root, scope), toStamp(root, "all")].includes(readFileSync(file, "utf8"));
+}
+
+/** @param {string} root @param {Scope} scope @returns {string} */
+function toStamp(root, scope) {
+  const lockfile = readFileSync(join(root, "package-lock.json"));
+  // npm leaves out the optional packages that are for another platform.
+  return `${scope} ${process.platform} ${process.arch} ${createHash("sha256").update(lockfile).digest("hex")}`;
 }
 
 /** @param {string} root @param {string} title of the progress lines @param {readonly string[]} command of npm */

@@ -1,6 +1,7 @@
 // Reads numbers and durations in settings, forms and queries.
 // `30.000` means thirty in some countries and thirty thousand in others, so it is refused with both readings.
 
+import toMs, { type StringValue } from "ms";
 import { formatDuration } from "@/lib/engine/core";
 
 export { formatCountdown, formatDuration } from "@/lib/engine/core";
@@ -32,18 +33,6 @@ interface Unreadable {
 
 /** Longest first. */
 export const UNIT_MS: Readonly<Record<string, number>> = { d: 86_400_000, h: 3_600_000, m: 60_000, s: 1000, ms: 1 };
-/** Without the plural s. */
-const OTHER_NAMES: Readonly<Record<string, string>> = {
-  day: "d",
-  hour: "h",
-  hr: "h",
-  minute: "m",
-  min: "m",
-  second: "s",
-  sec: "s",
-  millisecond: "ms",
-  msec: "ms",
-};
 const PART = /(\d(?:[\d.,_'’ ]*\d)?) *([a-z]*) */gy;
 const FORMS = "use a number with a unit: 500ms, 30s, 5m, 1.5h";
 
@@ -69,8 +58,8 @@ export function readDuration(text: string, unit?: "d" | "h" | "m" | "s" | "ms"):
   const written = text.normalize("NFKC").trim().toLowerCase();
   const parts = [...written.matchAll(PART)];
   const bareUnit = parts.length === 1 ? unit : undefined;
-  const names = parts.map(([, , name = ""]) => OTHER_NAMES[name.replace(/(?<=..)s$/, "")] ?? (name || bareUnit));
-  const sizes = names.map((name) => UNIT_MS[name ?? ""]);
+  const names = parts.map(([, , name = ""]) => name || bareUnit);
+  const sizes = names.map((name) => (name ? toMs(`1${name}` as StringValue) : undefined));
   const isFalling = sizes.every((size, index) => size !== undefined && size < (sizes[index - 1] ?? Infinity));
   if (parts.length === 0 || parts.map(([part]) => part).join("") !== written || !isFalling) return { problem: FORMS };
   let ms = 0;

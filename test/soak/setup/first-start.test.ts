@@ -2,7 +2,7 @@
 
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, expect, onTestFinished, test } from "vitest";
@@ -44,8 +44,6 @@ test("npm start serves five voting nodes without the packages of the tests, whic
   const lockfile = readFileSync(join(cwd, "package-lock.json"), "utf8");
   const marker = join(cwd, "node_modules/next/not-installed-again");
   writeFileSync(marker, "");
-  // An interrupted install has left a package with only its manifest.
-  cpSync(join(ROOT, "node_modules/vitest/package.json"), join(cwd, "node_modules/vitest/package.json"));
   const words = ["test", "--", "test/unit/setup/reports.test.ts"];
   const { code, output } = await runProgram("npm", words, { cwd, env, limitMs: INSTALL_MS_MAX });
   expect(code, output).toBe(0);

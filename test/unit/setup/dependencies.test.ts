@@ -1,96 +1,44 @@
-import { existsSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { ensureDependencies, installSentence, npmEnvironment } from "@/lib/setup/dependencies.mjs";
-import { isInstalled } from "@/lib/setup/locked-packages.mjs";
+import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
+import { ensureDependencies, installSentence, isInstalled, npmEnvironment } from "@/lib/setup/dependencies.mjs";
 
 describe("whether the locked packages are there", () => {
   let root: string;
 
-  function install(packages: Record<string, string>) {
-    for (const [path, version] of Object.entries(packages)) {
-      mkdirSync(join(root, path), { recursive: true });
-      writeFileSync(join(root, path, "package.json"), "{}");
-      packages[path] = version;
-    }
-    const entries = Object.entries(packages).map(([path, version]) => [path, { version }]);
-    writeFileSync(
-      join(root, "node_modules/.package-lock.json"),
-      JSON.stringify({ packages: Object.fromEntries(entries) }),
-    );
-  }
+  const readCommands = () => readFileSync(join(root, "commands"), "utf8").trim().split("\n");
 
   beforeEach(() => {
     root = mkdtempSync(join(tmpdir(), "redlock-console-install-"));
-    const binary = { version: "1.0.0", optional: true, os: [process.platform], cpu: [process.arch] };
-    const packages = {
-      "": { version: "0.1.0" },
-      "node_modules/next": { version: "16.0.0" },
-      "node_modules/vitest": { version: "4.0.0", dev: true },
-      "node_modules/swc-of-another-platform": { version: "1.0.0", optional: true },
-      "node_modules/bundler": { version: "1.0.0", optional: true, optionalDependencies: { gnu: "1", musl: "1" } },
-      "node_modules/gnu": binary,
-      "node_modules/musl": binary,
-    };
-    writeFileSync(join(root, "package-lock.json"), JSON.stringify({ packages }));
+    writeFileSync(join(root, "package-lock.json"), "{}");
+    // It notes its command, and fails while the file `offline` exists.
+    const npm = `const fs = require("fs");
+      fs.appendFileSync("commands", process.argv.slice(2, 4).join(" ") + "\\n");
+      fs.mkdirSync("node_modules", { recursive: true });
+      process.exitCode = Number(fs.existsSync("offline"));`;
+    writeFileSync(join(root, "npm-cli.js"), npm);
+    vi.stubEnv("npm_execpath", join(root, "npm-cli.js"));
   });
 
-  afterEach(() => rmSync(root, { recursive: true }));
-
-  it("is so when every package has its version, those for other platforms aside", () => {
-    install({ "node_modules/next": "16.0.0", "node_modules/vitest": "4.0.0" });
-    expect(isInstalled(root, "all")).toBe(true);
+  afterEach(() => {
+    vi.unstubAllEnvs();
+    rmSync(root, { recursive: true });
   });
 
-  it("needs the product's indirect dependencies for the product, but not the packages of the tests", () => {
-    const version = "1.0.0";
-    const packages = {
-      "": { devDependencies: { next: version } },
-      test: { devDependencies: { playwright: version, postcss: version } },
-      "node_modules/tests": { link: true },
-      "node_modules/next": {
-        version,
-        dependencies: { postcss: version },
-        peerDependencies: { react: version, playwright: version },
-        peerDependenciesMeta: { playwright: { optional: true } },
-      },
-      "node_modules/next/node_modules/postcss": { version },
-      "node_modules/react": { version },
-      "node_modules/postcss": { version },
-      "node_modules/playwright": { version },
-    };
-    writeFileSync(join(root, "package-lock.json"), JSON.stringify({ packages }));
-    const product = ["node_modules/next", "node_modules/next/node_modules/postcss", "node_modules/react"];
-    for (const omitted of [...product, null]) {
-      install(Object.fromEntries(product.filter((path) => path !== omitted).map((path) => [path, version])));
-      expect(isInstalled(root, "product")).toBe(omitted === null);
-    }
-    expect(isInstalled(root, "all")).toBe(false);
+  it("installs once for each lockfile, and adds the packages of the tests to the product's", async () => {
+    for (const scope of ["product", "product", "all", "all", "product"])
+      await ensureDependencies(root, scope as "product" | "all");
+    writeFileSync(join(root, "package-lock.json"), "{ }");
+    await ensureDependencies(root, "all");
+    expect(readCommands()).toEqual(["ci --workspaces=false", "install --no-save", "ci --include=dev"]);
   });
 
-  it("needs one of a package's binaries for this platform, which an older Node.js may have skipped", () => {
-    const packages = { "node_modules/next": "16.0.0", "node_modules/vitest": "4.0.0", "node_modules/bundler": "1.0.0" };
-    install(packages);
-    expect(isInstalled(root, "all")).toBe(false);
-    install({ ...packages, "node_modules/musl": "1.0.0" });
-    expect(isInstalled(root, "all")).toBe(true);
-  });
-
-  it.each([
-    ["nothing is installed", () => undefined],
-    ["a version differs", () => install({ "node_modules/next": "15.0.0", "node_modules/vitest": "4.0.0" })],
-    ["the development packages were left out", () => install({ "node_modules/next": "16.0.0" })],
-    [
-      "a package's folder was removed",
-      () => {
-        install({ "node_modules/next": "16.0.0", "node_modules/vitest": "4.0.0" });
-        rmSync(join(root, "node_modules/next"), { recursive: true });
-      },
-    ],
-  ])("is not so when %s", (_, prepare) => {
-    prepare();
-    expect(isInstalled(root, "all")).toBe(false);
+  it("starts anew after an install that has failed", async () => {
+    await ensureDependencies(root, "product");
+    writeFileSync(join(root, "offline"), "");
+    await expect(ensureDependencies(root, "all")).rejects.toThrow("could not be installed");
+    expect(isInstalled(root, "product")).toBe(false);
   });
 
   it("leaves the packages of another project behind a link alone", async () => {
