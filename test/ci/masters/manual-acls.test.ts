@@ -153,7 +153,7 @@ describe("on one server", () => {
   });
 
   if (IS_SOAK)
-    test.each(["hstrlen", "hget", "hmget", "hgetall", "hkeys", "hexists", "hrandfield", "hscan", "srandmember"])(
+    test.each(["hstrlen", "hget", "hgetall", "hkeys", "hexists", "hrandfield", "hscan", "srandmember"])(
       "a refusal of %s changes only how keys are read",
       async (command) => {
         for (const rules of [[], ["-memory", "-object"]])

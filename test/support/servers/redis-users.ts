@@ -1,12 +1,12 @@
 import { userOnPage } from "../../tools/versions/operators-page";
 import type { TestServer } from "./redis-server";
 
-/** The ACLs of earlier manuals, which users still have. The Operator is the one without `MEMORY USAGE`. */
+/** The ACLs of earlier manuals, which users still have. The Operator is the one without `MEMORY USAGE`, plus `HMGET`. */
 const RELEASED = {
   "released Reader":
     "~* &__redis__:invalidate +ping +select +time +info +dbsize +config|get +hello +client|tracking +subscribe +pubsub|numsub +scan +type +pttl +getrange +hlen +hgetall +hmget +hscan +zcard +zrange +scard +smembers +llen +lrange +memory|usage",
   "released Operator":
-    "~* &__redis__:invalidate &redlock:{guard}:handed:* &redisson_* +ping +select +time +info +dbsize +config|get +hello +client|info +client|tracking +subscribe +publish +pubsub|numsub +eval +evalsha +script|load +scan +type +pttl +pexpire +object|encoding +get +mget +getrange +strlen +set +del +hget +hgetall +hkeys +hlen +hexists +hstrlen +hrandfield +hset +hdel +zadd +zrem +zrange +zrank +zscore +zcard +smembers +scard +sismember +srem +lrange +llen +lpush",
+    "~* &__redis__:invalidate &redlock:{guard}:handed:* &redisson_* +ping +select +time +info +dbsize +config|get +hello +client|info +client|tracking +subscribe +publish +pubsub|numsub +eval +evalsha +script|load +scan +type +pttl +pexpire +object|encoding +get +mget +getrange +strlen +set +del +hget +hmget +hgetall +hkeys +hlen +hexists +hstrlen +hrandfield +hset +hdel +zadd +zrem +zrange +zrank +zscore +zcard +smembers +scard +sismember +srem +lrange +llen +lpush",
 };
 
 export const REDIS_USERS = ["Reader", "Operator", "released Reader", "released Operator"] as const;

@@ -152,13 +152,10 @@ test("locks that a program lets expire are not kept in memory", () => {
   expect(cancellations.held().length).toBeLessThanOrEqual(100);
 });
 
-test.each([Number.NaN, "10s"])("a grace period of %s is replaced by the default", async (graceMs) => {
+test.each([Number.NaN, "10s"])("a grace period of %s throws, and ends no lock", async (graceMs) => {
   const redlock = createTestRedlock({ time: "manual" });
   const lock = await redlock.acquire(["r"], TTL_MS);
-  const done = redlock.shutdown({ graceMs: graceMs as number });
-  await redlock.advance(4900);
+  expect(() => redlock.shutdown({ graceMs: graceMs as number })).toThrow("graceMs must be a number");
+  await redlock.advance(5100);
   expect(lock.remaining()).toBeGreaterThan(0);
-  await redlock.advance(200);
-  await done;
-  expect(lock.remaining()).toBe(0);
 });
