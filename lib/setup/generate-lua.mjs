@@ -13,23 +13,31 @@ const FOLDERS = [
 const HEADER = "// Generated from the .lua files by `npm run lua`. Do not edit.\n";
 
 /**
- * The lines of a file without comments. Each include is expanded where a script first names it.
+ * The parts of a file between its includes, and those of the includes, without comments. Each include is expanded where a script first names it.
  *
  * @param {string} path
  * @param {(path: string) => string} read
  * @param {Set<string>} included
- * @returns {string[]}
+ * @returns {{ path: string, code: string }[]}
  */
 function expand(path, read, included) {
   if (included.has(path)) return [];
   included.add(path);
   const code = read(path).replace(/^--\[\[[\s\S]*?\]\]/gm, "");
-  return code.split(/\r?\n/).flatMap((line) => {
-    const name = /^\s*--- @include "(.+)"$/.exec(line)?.[1];
-    if (name !== undefined) return expand(join(dirname(path), `${name}.lua`), read, included);
-    if (line.includes("@include")) throw new Error(`${path}: expected --- @include "path", found ${line}`);
-    return /^\s*(--|$)/.test(line) ? [] : [line];
+  // The odd parts are the names of includes.
+  return code.split(/^[ \t]*--- @include "(.+)"\r?$/m).flatMap((part, index) => {
+    if (index % 2 === 1) return expand(join(dirname(path), `${part}.lua`), read, included);
+    const lines = part.split(/\r?\n/);
+    const wrong = lines.find((line) => line.includes("@include"));
+    if (wrong !== undefined) throw new Error(`${path}: expected --- @include "path", found ${wrong}`);
+    const kept = lines.filter((line) => !/^\s*(--|$)/.test(line));
+    return kept.length === 0 ? [] : [{ path, code: kept.join("\n") }];
   });
+}
+
+/** @param {string} path @returns {string} */
+function toName(path) {
+  return basename(path, ".lua").toUpperCase().replaceAll("-", "_");
 }
 
 /**
@@ -42,10 +50,22 @@ export function generateLuaModules(read = (path) => readFileSync(path, "utf8")) 
     let source = `${HEADER}import { script } from "${scriptModule}";\n`;
     let hashes = `${HEADER}export const SCRIPT_HASHES = {\n`;
     const files = readdirSync(join(LIB, folder)).filter((file) => file.endsWith(".lua"));
+    /** @type {Map<string, string>} the constant of each included part, which all scripts share */
+    const constants = new Map();
     for (const file of files.sort()) {
-      const name = basename(file, ".lua").toUpperCase().replaceAll("-", "_");
-      const lua = expand(join(LIB, folder, file), read, new Set()).join("\n");
-      source += `\nexport const ${name} = script(\`\n${lua.replace(/\\|`|\$\{/g, "\\$&")}\`);\n`;
+      const [name, own] = [toName(file), join(LIB, folder, file)];
+      const parts = expand(own, read, new Set());
+      const texts = parts.map(({ path, code }) => {
+        const text = code.replace(/\\|`|\$\{/g, "\\$&");
+        if (path === own) return text;
+        if (!constants.has(code)) {
+          constants.set(code, `${toName(path)}_${constants.size}`);
+          source += `\nconst ${constants.get(code)} = \`${text}\`;\n`;
+        }
+        return `\${${constants.get(code)}}`;
+      });
+      const lua = parts.map(({ code }) => code).join("\n");
+      source += `\nexport const ${name} = script(\`\n${texts.join("\n")}\`);\n`;
       hashes += `  ${name}: "${createHash("sha1").update(`\n${lua}`).digest("hex")}",\n`;
     }
     // A trace recognizes the console's own scripts by their SHA-1.

@@ -1,8 +1,7 @@
 // Generated from the .lua files by `npm run lua`. Do not edit.
 import { script } from "@/lib/engine/redis/node-api";
 
-export const COMPARE_AND_SWAP = script(`
-local function keyType(key)
+const INSPECT_KEY_0 = `local function keyType(key)
   local kind = redis.pcall('TYPE', key).ok
   if kind then return kind end
   local value = redis.pcall('GET', key)
@@ -18,13 +17,15 @@ local function describeKey(key, kind)
   if type(value) == 'table' then value = redis.call('GET', key) end
   if value and #value > VALUE_BYTES_MAX then value = false end
   return kind, value, tonumber(redis.pcall('PTTL', key)) or -2
-end
-local function clockMs(isOptional)
+end`;
+
+const CLOCK_1 = `local function clockMs(isOptional)
   local time = (isOptional and redis.pcall or redis.call)('TIME')
   if time.err then return 0 end
   return time[1] * 1000 + math.floor(time[2] / 1000)
-end
-local function readExpiries(keys, first, last, times)
+end`;
+
+const EXPIRY_2 = `local function readExpiries(keys, first, last, times)
   local now = clockMs(true)
   for attempt = 1, 5 do
     local hasTtl = false
@@ -47,7 +48,12 @@ local function expiresAtOneOf(key, times)
     if math.abs(actual - tonumber(time)) <= EXPIRY_TOLERANCE_MS then return true end
   end
   return false
-end
+end`;
+
+export const COMPARE_AND_SWAP = script(`
+${INSPECT_KEY_0}
+${CLOCK_1}
+${EXPIRY_2}
 local kind = keyType(KEYS[1])
 if kind == 'none' then return 2 end
 if kind ~= 'string' or not holds(KEYS[1], ARGV[1]) then return 1 end
@@ -61,35 +67,8 @@ end
 return 0`);
 
 export const READ_EXPIRY = script(`
-local function clockMs(isOptional)
-  local time = (isOptional and redis.pcall or redis.call)('TIME')
-  if time.err then return 0 end
-  return time[1] * 1000 + math.floor(time[2] / 1000)
-end
-local function readExpiries(keys, first, last, times)
-  local now = clockMs(true)
-  for attempt = 1, 5 do
-    local hasTtl = false
-    for index = first, last do
-      local remaining = redis.call('PTTL', keys[index])
-      hasTtl = hasTtl or remaining >= 0
-      times[index] = remaining < 0 and remaining or now + remaining
-    end
-    if not hasTtl then break end
-    local before = now
-    now = clockMs()
-    if now == before then break end
-  end
-  return times
-end
-local function expiresAtOneOf(key, times)
-  local EXPIRY_TOLERANCE_MS = 1
-  local actual = readExpiries({ key }, 1, 1, {})[1]
-  for time in string.gmatch(times, '[^,]+') do
-    if math.abs(actual - tonumber(time)) <= EXPIRY_TOLERANCE_MS then return true end
-  end
-  return false
-end
+${CLOCK_1}
+${EXPIRY_2}
 local GROUP_SIZE = 16
 local times = {}
 for first = 1, #KEYS, GROUP_SIZE do
@@ -110,8 +89,7 @@ local call, keys, ttls = redis.call, KEYS, {}
 for index = 1, #keys do ttls[index] = call('PTTL', keys[index]) end
 return ttls`);
 
-export const READ = script(`
-local call = redis.call
+const READ_KEY_3 = `local call = redis.call
 local READ, TOO_LARGE, UNMEASURED = 0, 1, 2
 local ELEMENTS_MAX = 16
 local ELEMENT_BYTES_MAX = 4096
@@ -265,7 +243,10 @@ local function readKey(reader, key)
   reader.copiedBytes = reader.copiedBytes + #found
   if #found > VALUE_BYTES_MAX then found = { 'string' } end
   return found, remaining
-end
+end`;
+
+export const READ = script(`
+${READ_KEY_3}
 local TOKEN_BYTES_MIN, LAST_SHORT_BYTE = 16, '15'
 local SHORT_TOKEN_BYTES_MIN, TIME_DIGITS = 10, 13
 local MIXED, TIME = '%d[%a.]', string.rep('%d', TIME_DIGITS)
@@ -297,52 +278,9 @@ end
 return readings`);
 
 export const RELEASE_BY_RECIPE = script(`
-local function keyType(key)
-  local kind = redis.pcall('TYPE', key).ok
-  if kind then return kind end
-  local value = redis.pcall('GET', key)
-  return not value and 'none' or type(value) == 'string' and 'string' or 'unknown'
-end
-local function holds(key, token)
-  local value = redis.pcall('GETRANGE', key, '0', #token < 64 and '64' or #token)
-  return value == token or type(value) == 'table' and redis.pcall('GET', key) == token
-end
-local function describeKey(key, kind)
-  local VALUE_BYTES_MAX, LAST_BYTE = 1024, '1024'
-  local value = kind == 'string' and redis.pcall('GETRANGE', key, '0', LAST_BYTE)
-  if type(value) == 'table' then value = redis.call('GET', key) end
-  if value and #value > VALUE_BYTES_MAX then value = false end
-  return kind, value, tonumber(redis.pcall('PTTL', key)) or -2
-end
-local function clockMs(isOptional)
-  local time = (isOptional and redis.pcall or redis.call)('TIME')
-  if time.err then return 0 end
-  return time[1] * 1000 + math.floor(time[2] / 1000)
-end
-local function readExpiries(keys, first, last, times)
-  local now = clockMs(true)
-  for attempt = 1, 5 do
-    local hasTtl = false
-    for index = first, last do
-      local remaining = redis.call('PTTL', keys[index])
-      hasTtl = hasTtl or remaining >= 0
-      times[index] = remaining < 0 and remaining or now + remaining
-    end
-    if not hasTtl then break end
-    local before = now
-    now = clockMs()
-    if now == before then break end
-  end
-  return times
-end
-local function expiresAtOneOf(key, times)
-  local EXPIRY_TOLERANCE_MS = 1
-  local actual = readExpiries({ key }, 1, 1, {})[1]
-  for time in string.gmatch(times, '[^,]+') do
-    if math.abs(actual - tonumber(time)) <= EXPIRY_TOLERANCE_MS then return true end
-  end
-  return false
-end
+${INSPECT_KEY_0}
+${CLOCK_1}
+${EXPIRY_2}
 local WOKEN_MAX = 1000
 local expect = {
   value = function(it) return keyType(it.key) == 'string' and holds(it.key, it.value) end,

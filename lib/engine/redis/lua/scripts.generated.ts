@@ -1,8 +1,7 @@
 // Generated from the .lua files by `npm run lua`. Do not edit.
 import { script } from "../scripts/script";
 
-export const ACQUIRE_FENCED = script(`
-local LONGEST_TTL_MIN = 60000
+const AUTO_MARKER_0 = `local LONGEST_TTL_MIN = 60000
 local function parseMarker(text)
   local marker = {}
   marker.id, marker.revision, marker.cause, marker.lostAt, marker.restartedAt, marker.emptiedAt, marker.longestTtl,
@@ -15,13 +14,15 @@ local function writeMarker(key, marker)
     marker.cause, marker.lostAt, marker.restartedAt, marker.emptiedAt, marker.longestTtl, marker.runId, marker.evicted,
     marker.formerId, marker.hasFences, marker.admission)
   return text, redis.pcall('SET', key, text).err
-end
-local function clockMs(isOptional)
+end`;
+
+const CLOCK_1 = `local function clockMs(isOptional)
   local time = (isOptional and redis.pcall or redis.call)('TIME')
   if time.err then return 0 end
   return time[1] * 1000 + math.floor(time[2] / 1000)
-end
-local function updateFacts(guard, marker, flags, claimed)
+end`;
+
+const AUTO_GUARD_2 = `local function updateFacts(guard, marker, flags, claimed)
   local function has(flag) return string.find(flags, flag, 1, true) end
   local isChanged, cause = false, nil
   local function update(name, section, label, isAlwaysRead, causeOfChange)
@@ -81,8 +82,9 @@ local function withMarker(guard, reply)
   if not guard.report then return reply end
   guard.report[6] = reply
   return guard.report
-end
-local function openGuard(keys, args)
+end`;
+
+const GUARD_3 = `local function openGuard(keys, args)
   local key, deadline = args[4] ~= 'off' and table.remove(keys), tonumber(args[3])
   if args[4] == 'auto' or args[4] == 'recheck' then
     local now = deadline > 0 and clockMs(true) or 0
@@ -161,8 +163,9 @@ local function recordTtl(guard, ttl)
   local must, longest = ttl > guard.longestTtl or verified == '0', math.max(guard.longestTtl, ttl)
   saveMarker(guard, must and redis.call or redis.pcall, longest, verified)
   guard.longestTtl, guard.wasDurable = longest, verified
-end
-local FENCES_PER_MS, EPOCH_MS, AHEAD_MS = 4096, 1577836800000, 600000
+end`;
+
+const FENCES_4 = `local FENCES_PER_MS, EPOCH_MS, AHEAD_MS = 4096, 1577836800000, 600000
 local RETENTION_MS = '604800000'
 local function readHighWater(key)
   local high, floor = string.match(redis.call('GET', key) or '', '^(%d+)|(%d+)$')
@@ -188,8 +191,9 @@ end
 local function writeCounters(keys, first, last, fence)
   local text = string.format('%.0f', fence)
   for index = first, last do redis.call('SET', keys[index], text, 'PX', RETENTION_MS) end
-end
-local function keyType(key)
+end`;
+
+const INSPECT_KEY_5 = `local function keyType(key)
   local kind = redis.pcall('TYPE', key).ok
   if kind then return kind end
   local value = redis.pcall('GET', key)
@@ -205,13 +209,15 @@ local function describeKey(key, kind)
   if type(value) == 'table' then value = redis.call('GET', key) end
   if value and #value > VALUE_BYTES_MAX then value = false end
   return kind, value, tonumber(redis.pcall('PTTL', key)) or -2
-end
-local function restoreExpiry(guard, key, kind)
+end`;
+
+const RESTORE_EXPIRY_6 = `local function restoreExpiry(guard, key, kind)
   if not guard.key or kind ~= 'string' or redis.call('STRLEN', key) ~= 40 then return end
   if not string.match(redis.call('GET', key), '^[0-9a-f]+$') then return end
   if redis.call('PTTL', key) < 0 then redis.call('PEXPIRE', key, quarantineMs(guard.longestTtl)) end
-end
-local function openHighWater(key)
+end`;
+
+const ACQUIRE_FENCED_KEYS_7 = `local function openHighWater(key)
   return { key = key, high = nil, floor = nil, isRead = false, isRaised = false }
 end
 local function loadHighWater(water)
@@ -248,7 +254,17 @@ local function acquireFencedKeys(guard, keys, first, last, token, ttl, water, pr
   water.high, water.isRaised = math.max(water.high, fence), true
   writeCounters(keys, firstCounter, lastCounter, fence)
   return fence
-end
+end`;
+
+export const ACQUIRE_FENCED = script(`
+${AUTO_MARKER_0}
+${CLOCK_1}
+${AUTO_GUARD_2}
+${GUARD_3}
+${FENCES_4}
+${INSPECT_KEY_5}
+${RESTORE_EXPIRY_6}
+${ACQUIRE_FENCED_KEYS_7}
 local guard = openGuard(KEYS, ARGV)
 local refusal = checkGuard(guard)
 if refusal then return refusal end
@@ -257,185 +273,7 @@ local reply = acquireFencedKeys(guard, KEYS, 1, #KEYS / 2, ARGV[1], ARGV[2], wat
 flushHighWater(water)
 return withMarker(guard, reply)`);
 
-export const ACQUIRE_QUEUED = script(`
-local function clockMs(isOptional)
-  local time = (isOptional and redis.pcall or redis.call)('TIME')
-  if time.err then return 0 end
-  return time[1] * 1000 + math.floor(time[2] / 1000)
-end
-local LONGEST_TTL_MIN = 60000
-local function parseMarker(text)
-  local marker = {}
-  marker.id, marker.revision, marker.cause, marker.lostAt, marker.restartedAt, marker.emptiedAt, marker.longestTtl,
-  marker.runId, marker.evicted, marker.formerId, marker.hasFences, marker.admission = string.match(
-    type(text) == 'string' and text or '', '^(%w+)|(%d+)|(%a+)|(%d+)|(%d+)|(%d+)|(%d+)|(%w*)|(%w*)|(%w*)|([01])|([%w,]*)')
-  return marker.id and marker
-end
-local function writeMarker(key, marker)
-  local text = string.format('%s|%.0f|%s|%.0f|%.0f|%.0f|%.0f|%s|%s|%s|%s|%s', marker.id, marker.revision + 1,
-    marker.cause, marker.lostAt, marker.restartedAt, marker.emptiedAt, marker.longestTtl, marker.runId, marker.evicted,
-    marker.formerId, marker.hasFences, marker.admission)
-  return text, redis.pcall('SET', key, text).err
-end
-local function updateFacts(guard, marker, flags, claimed)
-  local function has(flag) return string.find(flags, flag, 1, true) end
-  local isChanged, cause = false, nil
-  local function update(name, section, label, isAlwaysRead, causeOfChange)
-    local stored, value = marker[name], nil
-    if not isAlwaysRead and (claimed[name] == '' or claimed[name] == stored) then return end
-    local isKnown = stored == '' and not isAlwaysRead and not has('r')
-    local info = not isKnown and not has('x') and not guard.lacksInfo and redis.pcall('INFO', section)
-    local _, at = string.find(type(info) == 'string' and info or '', label, 1, true)
-    if at then value = string.sub(string.match(info, '^%w*', at + 1), -8) end
-    if type(info) == 'table' then guard.lacksInfo = true end
-    if not value and (has('n') or stored == '') then value = claimed[name] end
-    if not value or value == '' or value == stored then return end
-    marker[name], isChanged = value, true
-    if name == 'evicted' and stored ~= '' and tonumber(value) < tonumber(stored) then causeOfChange = 'reset' end
-    if stored ~= '' and not (name == 'formerId' and value == '00000000') then cause = cause or causeOfChange end
-  end
-  update('runId', 'server', 'run_id:', has('r'), 'restarted')
-  update('evicted', 'stats', 'evicted_keys:', has('e'), 'evicted')
-  update('formerId', 'replication', 'master_replid2:', false, 'replica')
-  return isChanged, cause
-end
-local function checkMarker(guard)
-  local text = redis.pcall('GET', guard.autoKey) or ''
-  if type(text) == 'table' then
-    guard.report = { -2, '', 0, text.err, 0 }
-    return
-  end
-  local version = guard.args[5]
-  local isKnown = version ~= '' and string.sub(text, 1, #version) == version
-  if isKnown and guard.mode == 'auto' then return end
-  local claimed, flags, formerRunId, agoMs, nonce, ttl, clientNow = {}, nil, nil, nil, nil, nil, nil
-  flags, claimed.runId, claimed.evicted, claimed.formerId, formerRunId, agoMs, nonce, ttl, clientNow =
-    string.match(guard.args[6], '^(%a*)|(%w*)|(%w*)|(%w*)|(%w*)|(%d+)|(%w+)|(%d+)|(%d*)$')
-  ttl = tonumber(ttl)
-  local stored = parseMarker(text)
-  local marker = stored or parseMarker('0|0|missing|0|0|0|' .. LONGEST_TTL_MIN .. '||||0|')
-  local isChanged, cause = updateFacts(guard, marker, flags, claimed)
-  if not stored then cause = 'missing' end
-  local isEmptied = (cause or marker.cause) == 'missing' and formerRunId ~= '' and marker.runId ~= '' and formerRunId ~= marker.runId
-  if ttl > tonumber(marker.longestTtl) then marker.longestTtl, isChanged = ttl, true end
-  if isKnown and not (isChanged or isEmptied or guard.lacksInfo) then return end
-  local now = guard.now > 0 and guard.now or clockMs(true)
-  local isOwnClock = now > 0
-  if not isOwnClock then now = tonumber(clientNow) or guard.deadline end
-  if cause then marker.lostAt, marker.cause, marker.hasFences = now, cause, '0' end
-  if cause == 'restarted' or isEmptied then marker.restartedAt = marker.lostAt end
-  if isEmptied then marker.cause, marker.emptiedAt = 'emptied', math.min(math.max(1, now - agoMs), marker.lostAt) end
-  if cause or isEmptied then marker.id, marker.admission, isChanged = nonce .. now % 1000000, '', true end
-  for _, name in ipairs({ 'lostAt', 'restartedAt', 'emptiedAt' }) do
-    if isOwnClock and tonumber(marker[name]) > now then marker[name], isChanged = now, true end
-  end
-  local failure = nil
-  if isChanged then text, failure = writeMarker(guard.autoKey, marker) end
-  guard.report = { -2, text, now, failure or '', guard.lacksInfo and 1 or 0 }
-end
-local function withMarker(guard, reply)
-  if not guard.report then return reply end
-  guard.report[6] = reply
-  return guard.report
-end
-local function openGuard(keys, args)
-  local key, deadline = args[4] ~= 'off' and table.remove(keys), tonumber(args[3])
-  if args[4] == 'auto' or args[4] == 'recheck' then
-    local now = deadline > 0 and clockMs(true) or 0
-    return { fullKey = key, autoKey = table.remove(keys), deadline = deadline, now = now, mode = args[4], args = args }
-  end
-  return {
-    key = key, deadline = deadline, now = (key or deadline > 0) and clockMs(not key) or 0,
-    mode = args[4], clientRunId = args[5], clientMembership = args[6], clientTtl = args[7], durable = args[8],
-    runId = nil,
-  }
-end
-local function quarantineMs(ttl) return math.ceil(ttl * 1.01) + 2 end
-local function guardReply(guard, status, number, text) return { 0, status, number, text, guard.longestTtl or 0 } end
-local function guardKey(guard, name) return string.sub(guard.key, 1, -5) .. name end
-local function saveMarker(guard, call, longestTtl, wasDurable)
-  local marker = string.format('%s|%.0f|%s|%.0f|%s|%s', guard.runId, guard.untilMs, guard.membership,
-    longestTtl or guard.longestTtl, wasDurable or guard.wasDurable, guard.cause)
-  call = call or redis.call
-  call('SET', guard.key, marker)
-end
-local function readRunId(guard)
-  if guard.mode == 'connection' then return guard.clientRunId end
-  local info = redis.call('INFO', 'server')
-  if string.find(info, 'run_id:' .. guard.clientRunId .. '\\r', 1, true) then return guard.clientRunId end
-  guard.durable = '?'
-  return string.match(info, 'run_id:(%x+)')
-end
-local function checkGuard(guard, cannotGrant)
-  if guard.deadline > 0 and guard.now > guard.deadline then return { 0, 'stale', guard.now, '', 0 } end
-  if guard.autoKey then
-    local full = redis.pcall('GET', guard.fullKey)
-    if type(full) == 'string' and string.sub(full, -6) == '|drain' then return guardReply(guard, 'drained', 0, '') end
-    checkMarker(guard)
-  end
-  if not guard.key then return nil end
-  guard.runId, guard.untilMs, guard.membership, guard.longestTtl, guard.wasDurable, guard.cause =
-    string.match(redis.call('GET', guard.key) or '', '^(%x+)|(%d+)|(%x+)|(%d+)|([01])|(%a+)$')
-  local runId = cannotGrant and guard.runId == guard.clientRunId and guard.runId or readRunId(guard)
-  local known = tonumber(guard.clientTtl)
-  guard.untilMs, guard.longestTtl = tonumber(guard.untilMs or 0), tonumber(guard.longestTtl or 0)
-  if not guard.runId then
-    guard.runId, guard.membership, guard.longestTtl, guard.wasDurable, guard.cause =
-      runId, guard.clientMembership, known, '0', 'missing'
-    guard.untilMs = guard.now + quarantineMs(guard.longestTtl)
-    redis.call('DEL', guardKey(guard, 'fence'))
-    saveMarker(guard)
-  elseif guard.runId ~= runId then
-    if guard.wasDurable == '1' and guard.durable == '?' then return guardReply(guard, 'unverified', 0, '') end
-    guard.runId = runId
-    if guard.wasDurable ~= '1' or guard.durable ~= '1' then
-      guard.longestTtl, guard.wasDurable = math.max(guard.longestTtl, known), '0'
-      guard.cause = guard.cause == 'drain' and 'drained' or 'restarted'
-      guard.untilMs = guard.now + quarantineMs(guard.longestTtl)
-      redis.call('DEL', guardKey(guard, 'fence'))
-    end
-    saveMarker(guard)
-  end
-  if guard.membership ~= guard.clientMembership then return guardReply(guard, 'config', 0, guard.membership) end
-  if guard.cause == 'drain' then return guardReply(guard, 'drained', 0, '') end
-  if guard.now < guard.untilMs and known > guard.longestTtl then
-    guard.untilMs = guard.untilMs + quarantineMs(known) - quarantineMs(guard.longestTtl)
-    guard.longestTtl = known
-    saveMarker(guard)
-  end
-  if guard.untilMs > guard.now + quarantineMs(guard.longestTtl) then
-    guard.untilMs = guard.now + quarantineMs(guard.longestTtl)
-    saveMarker(guard)
-  end
-  if guard.now < guard.untilMs then return guardReply(guard, 'quarantined', guard.untilMs - guard.now, guard.cause) end
-  return nil
-end
-local function recordTtl(guard, ttl)
-  if not guard.key then return end
-  local verified = (guard.durable == '0' or guard.durable == '1') and guard.durable or guard.wasDurable
-  if ttl <= guard.longestTtl and verified == guard.wasDurable then return end
-  local must, longest = ttl > guard.longestTtl or verified == '0', math.max(guard.longestTtl, ttl)
-  saveMarker(guard, must and redis.call or redis.pcall, longest, verified)
-  guard.longestTtl, guard.wasDurable = longest, verified
-end
-local function keyType(key)
-  local kind = redis.pcall('TYPE', key).ok
-  if kind then return kind end
-  local value = redis.pcall('GET', key)
-  return not value and 'none' or type(value) == 'string' and 'string' or 'unknown'
-end
-local function holds(key, token)
-  local value = redis.pcall('GETRANGE', key, '0', #token < 64 and '64' or #token)
-  return value == token or type(value) == 'table' and redis.pcall('GET', key) == token
-end
-local function describeKey(key, kind)
-  local VALUE_BYTES_MAX, LAST_BYTE = 1024, '1024'
-  local value = kind == 'string' and redis.pcall('GETRANGE', key, '0', LAST_BYTE)
-  if type(value) == 'table' then value = redis.call('GET', key) end
-  if value and #value > VALUE_BYTES_MAX then value = false end
-  return kind, value, tonumber(redis.pcall('PTTL', key)) or -2
-end
-local function readWaiter(waiters, id)
+const QUEUE_8 = `local function readWaiter(waiters, id)
   return string.match(redis.call('HGET', waiters, id) or '', '^(%x+)|(%d+)|(%d+)|(%d+)$')
 end
 local function removeWaiter(queue, waiters, id)
@@ -457,12 +295,16 @@ local function handOver(resource, queue, waiters, id)
   redis.call('ZREM', queue, id)
   redis.pcall('PUBLISH', 'redlock:{guard}:handed:' .. string.match(id, '^[^-]*'), id .. ' ' .. round)
   return true
-end
-local function restoreExpiry(guard, key, kind)
-  if not guard.key or kind ~= 'string' or redis.call('STRLEN', key) ~= 40 then return end
-  if not string.match(redis.call('GET', key), '^[0-9a-f]+$') then return end
-  if redis.call('PTTL', key) < 0 then redis.call('PEXPIRE', key, quarantineMs(guard.longestTtl)) end
-end
+end`;
+
+export const ACQUIRE_QUEUED = script(`
+${CLOCK_1}
+${AUTO_MARKER_0}
+${AUTO_GUARD_2}
+${GUARD_3}
+${INSPECT_KEY_5}
+${QUEUE_8}
+${RESTORE_EXPIRY_6}
 local QUEUE_MAX = 1000
 local SWEEP_BEYOND = 64
 local guard = openGuard(KEYS, ARGV)
@@ -497,33 +339,7 @@ if kind == 'none' or isOwn then
   if head == id then
     local fence = 0
     if isFenced then
-local FENCES_PER_MS, EPOCH_MS, AHEAD_MS = 4096, 1577836800000, 600000
-local RETENTION_MS = '604800000'
-local function readHighWater(key)
-  local high, floor = string.match(redis.call('GET', key) or '', '^(%d+)|(%d+)$')
-  if not high then return nil end
-  return tonumber(high), tonumber(floor)
-end
-local function writeHighWater(key, high, floor)
-  redis.call('SET', key, string.format('%.0f|%.0f', high, floor))
-end
-local function fenceAbove(counter, high, floor)
-  return 1 + (counter and math.max(tonumber(counter), floor) or high)
-end
-local function nextFence(keys, first, last, high, floor, proposed, limit, now)
-  if not high then return { 0, 'fence', 0, 'lost', 0 } end
-  local fence = tonumber(proposed)
-  for index = first, last do fence = math.max(fence, fenceAbove(redis.call('GET', keys[index]), high, floor)) end
-  local beyond = fence - tonumber(limit)
-  if beyond > 0 then return { 0, 'fence', AHEAD_MS + math.ceil(beyond / FENCES_PER_MS), 'client', 0 } end
-  local ahead = math.ceil(fence / FENCES_PER_MS) + EPOCH_MS - now
-  if now > 0 and ahead > AHEAD_MS then return { 0, 'fence', ahead, 'node', 0 } end
-  return fence
-end
-local function writeCounters(keys, first, last, fence)
-  local text = string.format('%.0f', fence)
-  for index = first, last do redis.call('SET', keys[index], text, 'PX', RETENTION_MS) end
-end
+${FENCES_4}
       local high, floor = readHighWater(KEYS[3])
       fence = nextFence(KEYS, 2, 2, high, floor, ARGV[#ARGV - 1], ARGV[#ARGV], guard.now)
       if type(fence) == 'table' then return withMarker(guard, fence) end
@@ -545,208 +361,20 @@ local answer = { 1, describeKey(resource, kind) }
 answer[5] = redis.call('ZRANK', queue, id) or 0
 return withMarker(guard, answer)`);
 
-export const ACQUIRE = script(`
-local function countIdleGuardKeys(keys, args)
+const GUARD_KEYS_9 = `local function countIdleGuardKeys(keys, args)
   if args[4] == 'off' then return 0 end
   if args[4] ~= 'auto' then return nil end
   local marker, full = redis.pcall('GET', keys[#keys - 1]), redis.pcall('GET', keys[#keys])
   if type(marker) ~= 'string' or string.sub(marker, 1, #args[5]) ~= args[5] then return nil end
   return (not full or type(full) == 'string' and string.sub(full, -6) ~= '|drain') and 2 or nil
-end
-if #KEYS <= 3 and countIdleGuardKeys(KEYS, ARGV) == #KEYS - 1 then
-  local time = ARGV[3] ~= '0' and redis.pcall('TIME')
-  if not time or time[1] and time[1] * 1000 + time[2] / 1000 <= ARGV[3] + 0 then
-    local done = redis.pcall('SET', KEYS[1], ARGV[1], 'PX', ARGV[2], 'NX')
-    if done and done.ok then return 0 end
-  end
-end
-local LONGEST_TTL_MIN = 60000
-local function parseMarker(text)
-  local marker = {}
-  marker.id, marker.revision, marker.cause, marker.lostAt, marker.restartedAt, marker.emptiedAt, marker.longestTtl,
-  marker.runId, marker.evicted, marker.formerId, marker.hasFences, marker.admission = string.match(
-    type(text) == 'string' and text or '', '^(%w+)|(%d+)|(%a+)|(%d+)|(%d+)|(%d+)|(%d+)|(%w*)|(%w*)|(%w*)|([01])|([%w,]*)')
-  return marker.id and marker
-end
-local function writeMarker(key, marker)
-  local text = string.format('%s|%.0f|%s|%.0f|%.0f|%.0f|%.0f|%s|%s|%s|%s|%s', marker.id, marker.revision + 1,
-    marker.cause, marker.lostAt, marker.restartedAt, marker.emptiedAt, marker.longestTtl, marker.runId, marker.evicted,
-    marker.formerId, marker.hasFences, marker.admission)
-  return text, redis.pcall('SET', key, text).err
-end
-local function clockMs(isOptional)
-  local time = (isOptional and redis.pcall or redis.call)('TIME')
-  if time.err then return 0 end
-  return time[1] * 1000 + math.floor(time[2] / 1000)
-end
-local function updateFacts(guard, marker, flags, claimed)
-  local function has(flag) return string.find(flags, flag, 1, true) end
-  local isChanged, cause = false, nil
-  local function update(name, section, label, isAlwaysRead, causeOfChange)
-    local stored, value = marker[name], nil
-    if not isAlwaysRead and (claimed[name] == '' or claimed[name] == stored) then return end
-    local isKnown = stored == '' and not isAlwaysRead and not has('r')
-    local info = not isKnown and not has('x') and not guard.lacksInfo and redis.pcall('INFO', section)
-    local _, at = string.find(type(info) == 'string' and info or '', label, 1, true)
-    if at then value = string.sub(string.match(info, '^%w*', at + 1), -8) end
-    if type(info) == 'table' then guard.lacksInfo = true end
-    if not value and (has('n') or stored == '') then value = claimed[name] end
-    if not value or value == '' or value == stored then return end
-    marker[name], isChanged = value, true
-    if name == 'evicted' and stored ~= '' and tonumber(value) < tonumber(stored) then causeOfChange = 'reset' end
-    if stored ~= '' and not (name == 'formerId' and value == '00000000') then cause = cause or causeOfChange end
-  end
-  update('runId', 'server', 'run_id:', has('r'), 'restarted')
-  update('evicted', 'stats', 'evicted_keys:', has('e'), 'evicted')
-  update('formerId', 'replication', 'master_replid2:', false, 'replica')
-  return isChanged, cause
-end
-local function checkMarker(guard)
-  local text = redis.pcall('GET', guard.autoKey) or ''
-  if type(text) == 'table' then
-    guard.report = { -2, '', 0, text.err, 0 }
-    return
-  end
-  local version = guard.args[5]
-  local isKnown = version ~= '' and string.sub(text, 1, #version) == version
-  if isKnown and guard.mode == 'auto' then return end
-  local claimed, flags, formerRunId, agoMs, nonce, ttl, clientNow = {}, nil, nil, nil, nil, nil, nil
-  flags, claimed.runId, claimed.evicted, claimed.formerId, formerRunId, agoMs, nonce, ttl, clientNow =
-    string.match(guard.args[6], '^(%a*)|(%w*)|(%w*)|(%w*)|(%w*)|(%d+)|(%w+)|(%d+)|(%d*)$')
-  ttl = tonumber(ttl)
-  local stored = parseMarker(text)
-  local marker = stored or parseMarker('0|0|missing|0|0|0|' .. LONGEST_TTL_MIN .. '||||0|')
-  local isChanged, cause = updateFacts(guard, marker, flags, claimed)
-  if not stored then cause = 'missing' end
-  local isEmptied = (cause or marker.cause) == 'missing' and formerRunId ~= '' and marker.runId ~= '' and formerRunId ~= marker.runId
-  if ttl > tonumber(marker.longestTtl) then marker.longestTtl, isChanged = ttl, true end
-  if isKnown and not (isChanged or isEmptied or guard.lacksInfo) then return end
-  local now = guard.now > 0 and guard.now or clockMs(true)
-  local isOwnClock = now > 0
-  if not isOwnClock then now = tonumber(clientNow) or guard.deadline end
-  if cause then marker.lostAt, marker.cause, marker.hasFences = now, cause, '0' end
-  if cause == 'restarted' or isEmptied then marker.restartedAt = marker.lostAt end
-  if isEmptied then marker.cause, marker.emptiedAt = 'emptied', math.min(math.max(1, now - agoMs), marker.lostAt) end
-  if cause or isEmptied then marker.id, marker.admission, isChanged = nonce .. now % 1000000, '', true end
-  for _, name in ipairs({ 'lostAt', 'restartedAt', 'emptiedAt' }) do
-    if isOwnClock and tonumber(marker[name]) > now then marker[name], isChanged = now, true end
-  end
-  local failure = nil
-  if isChanged then text, failure = writeMarker(guard.autoKey, marker) end
-  guard.report = { -2, text, now, failure or '', guard.lacksInfo and 1 or 0 }
-end
-local function withMarker(guard, reply)
-  if not guard.report then return reply end
-  guard.report[6] = reply
-  return guard.report
-end
-local function openGuard(keys, args)
-  local key, deadline = args[4] ~= 'off' and table.remove(keys), tonumber(args[3])
-  if args[4] == 'auto' or args[4] == 'recheck' then
-    local now = deadline > 0 and clockMs(true) or 0
-    return { fullKey = key, autoKey = table.remove(keys), deadline = deadline, now = now, mode = args[4], args = args }
-  end
-  return {
-    key = key, deadline = deadline, now = (key or deadline > 0) and clockMs(not key) or 0,
-    mode = args[4], clientRunId = args[5], clientMembership = args[6], clientTtl = args[7], durable = args[8],
-    runId = nil,
-  }
-end
-local function quarantineMs(ttl) return math.ceil(ttl * 1.01) + 2 end
-local function guardReply(guard, status, number, text) return { 0, status, number, text, guard.longestTtl or 0 } end
-local function guardKey(guard, name) return string.sub(guard.key, 1, -5) .. name end
-local function saveMarker(guard, call, longestTtl, wasDurable)
-  local marker = string.format('%s|%.0f|%s|%.0f|%s|%s', guard.runId, guard.untilMs, guard.membership,
-    longestTtl or guard.longestTtl, wasDurable or guard.wasDurable, guard.cause)
-  call = call or redis.call
-  call('SET', guard.key, marker)
-end
-local function readRunId(guard)
-  if guard.mode == 'connection' then return guard.clientRunId end
-  local info = redis.call('INFO', 'server')
-  if string.find(info, 'run_id:' .. guard.clientRunId .. '\\r', 1, true) then return guard.clientRunId end
-  guard.durable = '?'
-  return string.match(info, 'run_id:(%x+)')
-end
-local function checkGuard(guard, cannotGrant)
-  if guard.deadline > 0 and guard.now > guard.deadline then return { 0, 'stale', guard.now, '', 0 } end
-  if guard.autoKey then
-    local full = redis.pcall('GET', guard.fullKey)
-    if type(full) == 'string' and string.sub(full, -6) == '|drain' then return guardReply(guard, 'drained', 0, '') end
-    checkMarker(guard)
-  end
-  if not guard.key then return nil end
-  guard.runId, guard.untilMs, guard.membership, guard.longestTtl, guard.wasDurable, guard.cause =
-    string.match(redis.call('GET', guard.key) or '', '^(%x+)|(%d+)|(%x+)|(%d+)|([01])|(%a+)$')
-  local runId = cannotGrant and guard.runId == guard.clientRunId and guard.runId or readRunId(guard)
-  local known = tonumber(guard.clientTtl)
-  guard.untilMs, guard.longestTtl = tonumber(guard.untilMs or 0), tonumber(guard.longestTtl or 0)
-  if not guard.runId then
-    guard.runId, guard.membership, guard.longestTtl, guard.wasDurable, guard.cause =
-      runId, guard.clientMembership, known, '0', 'missing'
-    guard.untilMs = guard.now + quarantineMs(guard.longestTtl)
-    redis.call('DEL', guardKey(guard, 'fence'))
-    saveMarker(guard)
-  elseif guard.runId ~= runId then
-    if guard.wasDurable == '1' and guard.durable == '?' then return guardReply(guard, 'unverified', 0, '') end
-    guard.runId = runId
-    if guard.wasDurable ~= '1' or guard.durable ~= '1' then
-      guard.longestTtl, guard.wasDurable = math.max(guard.longestTtl, known), '0'
-      guard.cause = guard.cause == 'drain' and 'drained' or 'restarted'
-      guard.untilMs = guard.now + quarantineMs(guard.longestTtl)
-      redis.call('DEL', guardKey(guard, 'fence'))
-    end
-    saveMarker(guard)
-  end
-  if guard.membership ~= guard.clientMembership then return guardReply(guard, 'config', 0, guard.membership) end
-  if guard.cause == 'drain' then return guardReply(guard, 'drained', 0, '') end
-  if guard.now < guard.untilMs and known > guard.longestTtl then
-    guard.untilMs = guard.untilMs + quarantineMs(known) - quarantineMs(guard.longestTtl)
-    guard.longestTtl = known
-    saveMarker(guard)
-  end
-  if guard.untilMs > guard.now + quarantineMs(guard.longestTtl) then
-    guard.untilMs = guard.now + quarantineMs(guard.longestTtl)
-    saveMarker(guard)
-  end
-  if guard.now < guard.untilMs then return guardReply(guard, 'quarantined', guard.untilMs - guard.now, guard.cause) end
-  return nil
-end
-local function recordTtl(guard, ttl)
-  if not guard.key then return end
-  local verified = (guard.durable == '0' or guard.durable == '1') and guard.durable or guard.wasDurable
-  if ttl <= guard.longestTtl and verified == guard.wasDurable then return end
-  local must, longest = ttl > guard.longestTtl or verified == '0', math.max(guard.longestTtl, ttl)
-  saveMarker(guard, must and redis.call or redis.pcall, longest, verified)
-  guard.longestTtl, guard.wasDurable = longest, verified
-end
-local function keyType(key)
-  local kind = redis.pcall('TYPE', key).ok
-  if kind then return kind end
-  local value = redis.pcall('GET', key)
-  return not value and 'none' or type(value) == 'string' and 'string' or 'unknown'
-end
-local function holds(key, token)
-  local value = redis.pcall('GETRANGE', key, '0', #token < 64 and '64' or #token)
-  return value == token or type(value) == 'table' and redis.pcall('GET', key) == token
-end
-local function describeKey(key, kind)
-  local VALUE_BYTES_MAX, LAST_BYTE = 1024, '1024'
-  local value = kind == 'string' and redis.pcall('GETRANGE', key, '0', LAST_BYTE)
-  if type(value) == 'table' then value = redis.call('GET', key) end
-  if value and #value > VALUE_BYTES_MAX then value = false end
-  return kind, value, tonumber(redis.pcall('PTTL', key)) or -2
-end
-local function restoreExpiry(guard, key, kind)
-  if not guard.key or kind ~= 'string' or redis.call('STRLEN', key) ~= 40 then return end
-  if not string.match(redis.call('GET', key), '^[0-9a-f]+$') then return end
-  if redis.call('PTTL', key) < 0 then redis.call('PEXPIRE', key, quarantineMs(guard.longestTtl)) end
-end
-local function setIfFree(key, token, ttl)
+end`;
+
+const SET_IF_FREE_10 = `local function setIfFree(key, token, ttl)
   local done = redis.pcall('SET', key, token, 'PX', ttl, 'NX')
   return done and done.ok
-end
-local function acquireKeys(guard, keys, first, last, token, ttl)
+end`;
+
+const ACQUIRE_KEYS_11 = `local function acquireKeys(guard, keys, first, last, token, ttl)
   if first == last then
     recordTtl(guard, tonumber(ttl))
     if setIfFree(keys[first], token, ttl) then return 0 end
@@ -761,27 +389,32 @@ local function acquireKeys(guard, keys, first, last, token, ttl)
   recordTtl(guard, tonumber(ttl))
   for index = first, last do redis.call('SET', keys[index], token, 'PX', ttl, 'NX') end
   return 0
+end`;
+
+export const ACQUIRE = script(`
+${GUARD_KEYS_9}
+if #KEYS <= 3 and countIdleGuardKeys(KEYS, ARGV) == #KEYS - 1 then
+  local time = ARGV[3] ~= '0' and redis.pcall('TIME')
+  if not time or time[1] and time[1] * 1000 + time[2] / 1000 <= ARGV[3] + 0 then
+    local done = redis.pcall('SET', KEYS[1], ARGV[1], 'PX', ARGV[2], 'NX')
+    if done and done.ok then return 0 end
+  end
 end
+${AUTO_MARKER_0}
+${CLOCK_1}
+${AUTO_GUARD_2}
+${GUARD_3}
+${INSPECT_KEY_5}
+${RESTORE_EXPIRY_6}
+${SET_IF_FREE_10}
+${ACQUIRE_KEYS_11}
 local guard = openGuard(KEYS, ARGV)
 local refusal = checkGuard(guard)
 if refusal then return refusal end
 return withMarker(guard, acquireKeys(guard, KEYS, 1, #KEYS, ARGV[1], ARGV[2]))`);
 
 export const ADMIT_NEW = script(`
-local LONGEST_TTL_MIN = 60000
-local function parseMarker(text)
-  local marker = {}
-  marker.id, marker.revision, marker.cause, marker.lostAt, marker.restartedAt, marker.emptiedAt, marker.longestTtl,
-  marker.runId, marker.evicted, marker.formerId, marker.hasFences, marker.admission = string.match(
-    type(text) == 'string' and text or '', '^(%w+)|(%d+)|(%a+)|(%d+)|(%d+)|(%d+)|(%d+)|(%w*)|(%w*)|(%w*)|([01])|([%w,]*)')
-  return marker.id and marker
-end
-local function writeMarker(key, marker)
-  local text = string.format('%s|%.0f|%s|%.0f|%.0f|%.0f|%.0f|%s|%s|%s|%s|%s', marker.id, marker.revision + 1,
-    marker.cause, marker.lostAt, marker.restartedAt, marker.emptiedAt, marker.longestTtl, marker.runId, marker.evicted,
-    marker.formerId, marker.hasFences, marker.admission)
-  return text, redis.pcall('SET', key, text).err
-end
+${AUTO_MARKER_0}
 local function countNodes(admission) return tonumber(string.match(admission, '^%d+') or 0) end
 local marker = parseMarker(redis.call('GET', KEYS[1]))
 if marker and marker.id == ARGV[1] and countNodes(marker.admission) < countNodes(ARGV[2]) then
@@ -791,166 +424,10 @@ end
 return 0`);
 
 export const ADMIT = script(`
-local LONGEST_TTL_MIN = 60000
-local function parseMarker(text)
-  local marker = {}
-  marker.id, marker.revision, marker.cause, marker.lostAt, marker.restartedAt, marker.emptiedAt, marker.longestTtl,
-  marker.runId, marker.evicted, marker.formerId, marker.hasFences, marker.admission = string.match(
-    type(text) == 'string' and text or '', '^(%w+)|(%d+)|(%a+)|(%d+)|(%d+)|(%d+)|(%d+)|(%w*)|(%w*)|(%w*)|([01])|([%w,]*)')
-  return marker.id and marker
-end
-local function writeMarker(key, marker)
-  local text = string.format('%s|%.0f|%s|%.0f|%.0f|%.0f|%.0f|%s|%s|%s|%s|%s', marker.id, marker.revision + 1,
-    marker.cause, marker.lostAt, marker.restartedAt, marker.emptiedAt, marker.longestTtl, marker.runId, marker.evicted,
-    marker.formerId, marker.hasFences, marker.admission)
-  return text, redis.pcall('SET', key, text).err
-end
-local function clockMs(isOptional)
-  local time = (isOptional and redis.pcall or redis.call)('TIME')
-  if time.err then return 0 end
-  return time[1] * 1000 + math.floor(time[2] / 1000)
-end
-local function updateFacts(guard, marker, flags, claimed)
-  local function has(flag) return string.find(flags, flag, 1, true) end
-  local isChanged, cause = false, nil
-  local function update(name, section, label, isAlwaysRead, causeOfChange)
-    local stored, value = marker[name], nil
-    if not isAlwaysRead and (claimed[name] == '' or claimed[name] == stored) then return end
-    local isKnown = stored == '' and not isAlwaysRead and not has('r')
-    local info = not isKnown and not has('x') and not guard.lacksInfo and redis.pcall('INFO', section)
-    local _, at = string.find(type(info) == 'string' and info or '', label, 1, true)
-    if at then value = string.sub(string.match(info, '^%w*', at + 1), -8) end
-    if type(info) == 'table' then guard.lacksInfo = true end
-    if not value and (has('n') or stored == '') then value = claimed[name] end
-    if not value or value == '' or value == stored then return end
-    marker[name], isChanged = value, true
-    if name == 'evicted' and stored ~= '' and tonumber(value) < tonumber(stored) then causeOfChange = 'reset' end
-    if stored ~= '' and not (name == 'formerId' and value == '00000000') then cause = cause or causeOfChange end
-  end
-  update('runId', 'server', 'run_id:', has('r'), 'restarted')
-  update('evicted', 'stats', 'evicted_keys:', has('e'), 'evicted')
-  update('formerId', 'replication', 'master_replid2:', false, 'replica')
-  return isChanged, cause
-end
-local function checkMarker(guard)
-  local text = redis.pcall('GET', guard.autoKey) or ''
-  if type(text) == 'table' then
-    guard.report = { -2, '', 0, text.err, 0 }
-    return
-  end
-  local version = guard.args[5]
-  local isKnown = version ~= '' and string.sub(text, 1, #version) == version
-  if isKnown and guard.mode == 'auto' then return end
-  local claimed, flags, formerRunId, agoMs, nonce, ttl, clientNow = {}, nil, nil, nil, nil, nil, nil
-  flags, claimed.runId, claimed.evicted, claimed.formerId, formerRunId, agoMs, nonce, ttl, clientNow =
-    string.match(guard.args[6], '^(%a*)|(%w*)|(%w*)|(%w*)|(%w*)|(%d+)|(%w+)|(%d+)|(%d*)$')
-  ttl = tonumber(ttl)
-  local stored = parseMarker(text)
-  local marker = stored or parseMarker('0|0|missing|0|0|0|' .. LONGEST_TTL_MIN .. '||||0|')
-  local isChanged, cause = updateFacts(guard, marker, flags, claimed)
-  if not stored then cause = 'missing' end
-  local isEmptied = (cause or marker.cause) == 'missing' and formerRunId ~= '' and marker.runId ~= '' and formerRunId ~= marker.runId
-  if ttl > tonumber(marker.longestTtl) then marker.longestTtl, isChanged = ttl, true end
-  if isKnown and not (isChanged or isEmptied or guard.lacksInfo) then return end
-  local now = guard.now > 0 and guard.now or clockMs(true)
-  local isOwnClock = now > 0
-  if not isOwnClock then now = tonumber(clientNow) or guard.deadline end
-  if cause then marker.lostAt, marker.cause, marker.hasFences = now, cause, '0' end
-  if cause == 'restarted' or isEmptied then marker.restartedAt = marker.lostAt end
-  if isEmptied then marker.cause, marker.emptiedAt = 'emptied', math.min(math.max(1, now - agoMs), marker.lostAt) end
-  if cause or isEmptied then marker.id, marker.admission, isChanged = nonce .. now % 1000000, '', true end
-  for _, name in ipairs({ 'lostAt', 'restartedAt', 'emptiedAt' }) do
-    if isOwnClock and tonumber(marker[name]) > now then marker[name], isChanged = now, true end
-  end
-  local failure = nil
-  if isChanged then text, failure = writeMarker(guard.autoKey, marker) end
-  guard.report = { -2, text, now, failure or '', guard.lacksInfo and 1 or 0 }
-end
-local function withMarker(guard, reply)
-  if not guard.report then return reply end
-  guard.report[6] = reply
-  return guard.report
-end
-local function openGuard(keys, args)
-  local key, deadline = args[4] ~= 'off' and table.remove(keys), tonumber(args[3])
-  if args[4] == 'auto' or args[4] == 'recheck' then
-    local now = deadline > 0 and clockMs(true) or 0
-    return { fullKey = key, autoKey = table.remove(keys), deadline = deadline, now = now, mode = args[4], args = args }
-  end
-  return {
-    key = key, deadline = deadline, now = (key or deadline > 0) and clockMs(not key) or 0,
-    mode = args[4], clientRunId = args[5], clientMembership = args[6], clientTtl = args[7], durable = args[8],
-    runId = nil,
-  }
-end
-local function quarantineMs(ttl) return math.ceil(ttl * 1.01) + 2 end
-local function guardReply(guard, status, number, text) return { 0, status, number, text, guard.longestTtl or 0 } end
-local function guardKey(guard, name) return string.sub(guard.key, 1, -5) .. name end
-local function saveMarker(guard, call, longestTtl, wasDurable)
-  local marker = string.format('%s|%.0f|%s|%.0f|%s|%s', guard.runId, guard.untilMs, guard.membership,
-    longestTtl or guard.longestTtl, wasDurable or guard.wasDurable, guard.cause)
-  call = call or redis.call
-  call('SET', guard.key, marker)
-end
-local function readRunId(guard)
-  if guard.mode == 'connection' then return guard.clientRunId end
-  local info = redis.call('INFO', 'server')
-  if string.find(info, 'run_id:' .. guard.clientRunId .. '\\r', 1, true) then return guard.clientRunId end
-  guard.durable = '?'
-  return string.match(info, 'run_id:(%x+)')
-end
-local function checkGuard(guard, cannotGrant)
-  if guard.deadline > 0 and guard.now > guard.deadline then return { 0, 'stale', guard.now, '', 0 } end
-  if guard.autoKey then
-    local full = redis.pcall('GET', guard.fullKey)
-    if type(full) == 'string' and string.sub(full, -6) == '|drain' then return guardReply(guard, 'drained', 0, '') end
-    checkMarker(guard)
-  end
-  if not guard.key then return nil end
-  guard.runId, guard.untilMs, guard.membership, guard.longestTtl, guard.wasDurable, guard.cause =
-    string.match(redis.call('GET', guard.key) or '', '^(%x+)|(%d+)|(%x+)|(%d+)|([01])|(%a+)$')
-  local runId = cannotGrant and guard.runId == guard.clientRunId and guard.runId or readRunId(guard)
-  local known = tonumber(guard.clientTtl)
-  guard.untilMs, guard.longestTtl = tonumber(guard.untilMs or 0), tonumber(guard.longestTtl or 0)
-  if not guard.runId then
-    guard.runId, guard.membership, guard.longestTtl, guard.wasDurable, guard.cause =
-      runId, guard.clientMembership, known, '0', 'missing'
-    guard.untilMs = guard.now + quarantineMs(guard.longestTtl)
-    redis.call('DEL', guardKey(guard, 'fence'))
-    saveMarker(guard)
-  elseif guard.runId ~= runId then
-    if guard.wasDurable == '1' and guard.durable == '?' then return guardReply(guard, 'unverified', 0, '') end
-    guard.runId = runId
-    if guard.wasDurable ~= '1' or guard.durable ~= '1' then
-      guard.longestTtl, guard.wasDurable = math.max(guard.longestTtl, known), '0'
-      guard.cause = guard.cause == 'drain' and 'drained' or 'restarted'
-      guard.untilMs = guard.now + quarantineMs(guard.longestTtl)
-      redis.call('DEL', guardKey(guard, 'fence'))
-    end
-    saveMarker(guard)
-  end
-  if guard.membership ~= guard.clientMembership then return guardReply(guard, 'config', 0, guard.membership) end
-  if guard.cause == 'drain' then return guardReply(guard, 'drained', 0, '') end
-  if guard.now < guard.untilMs and known > guard.longestTtl then
-    guard.untilMs = guard.untilMs + quarantineMs(known) - quarantineMs(guard.longestTtl)
-    guard.longestTtl = known
-    saveMarker(guard)
-  end
-  if guard.untilMs > guard.now + quarantineMs(guard.longestTtl) then
-    guard.untilMs = guard.now + quarantineMs(guard.longestTtl)
-    saveMarker(guard)
-  end
-  if guard.now < guard.untilMs then return guardReply(guard, 'quarantined', guard.untilMs - guard.now, guard.cause) end
-  return nil
-end
-local function recordTtl(guard, ttl)
-  if not guard.key then return end
-  local verified = (guard.durable == '0' or guard.durable == '1') and guard.durable or guard.wasDurable
-  if ttl <= guard.longestTtl and verified == guard.wasDurable then return end
-  local must, longest = ttl > guard.longestTtl or verified == '0', math.max(guard.longestTtl, ttl)
-  saveMarker(guard, must and redis.call or redis.pcall, longest, verified)
-  guard.longestTtl, guard.wasDurable = longest, verified
-end
+${AUTO_MARKER_0}
+${CLOCK_1}
+${AUTO_GUARD_2}
+${GUARD_3}
 local guard = openGuard(KEYS, ARGV)
 local refusal = checkGuard(guard)
 if ARGV[1] ~= '' and refusal and refusal[2] == 'drained' then
@@ -966,242 +443,7 @@ if refusal then return refusal end
 recordTtl(guard, 0)
 return withMarker(guard, guardReply(guard, 'admitted', 0, ''))`);
 
-export const BATCH = script(`
-local function deleteIfAllHeld(keys, first, last, tokens, firstToken)
-  local values = redis.pcall('MGET', unpack(keys, first, last))
-  for offset = 0, last - first do
-    if values[offset + 1] ~= tokens[firstToken + offset] then return false end
-  end
-  return type(redis.pcall('DEL', unpack(keys, first, last))) == 'number'
-end
-local function countIdleGuardKeys(keys, args)
-  if args[4] == 'off' then return 0 end
-  if args[4] ~= 'auto' then return nil end
-  local marker, full = redis.pcall('GET', keys[#keys - 1]), redis.pcall('GET', keys[#keys])
-  if type(marker) ~= 'string' or string.sub(marker, 1, #args[5]) ~= args[5] then return nil end
-  return (not full or type(full) == 'string' and string.sub(full, -6) ~= '|drain') and 2 or nil
-end
-local granted, group = 0, tonumber(ARGV[1])
-if ARGV[group + 2] == '1' and #ARGV == group + 4 + ARGV[group + 1] then
-  local keys, args, call = KEYS, ARGV, redis.pcall
-  local size, ttl, deadline = tonumber(args[group + 1]), args[group + 3], args[group + 4]
-  if args[group] == 'v' and deleteIfAllHeld(keys, 1, size, args, group + 5) then return size end
-  if args[group] == 'a' and countIdleGuardKeys(keys, args) then
-    local time = deadline ~= '0' and call('TIME')
-    if not time or time[1] and time[1] * 1000 + time[2] / 1000 <= deadline + 0 then
-      for index = 1, size do
-        local done = call('SET', keys[index], args[group + 4 + index], 'PX', ttl, 'NX')
-        if not (done and done.ok) then break end
-        granted = index
-      end
-      if granted == size then return granted end
-    end
-  end
-end
-local LONGEST_TTL_MIN = 60000
-local function parseMarker(text)
-  local marker = {}
-  marker.id, marker.revision, marker.cause, marker.lostAt, marker.restartedAt, marker.emptiedAt, marker.longestTtl,
-  marker.runId, marker.evicted, marker.formerId, marker.hasFences, marker.admission = string.match(
-    type(text) == 'string' and text or '', '^(%w+)|(%d+)|(%a+)|(%d+)|(%d+)|(%d+)|(%d+)|(%w*)|(%w*)|(%w*)|([01])|([%w,]*)')
-  return marker.id and marker
-end
-local function writeMarker(key, marker)
-  local text = string.format('%s|%.0f|%s|%.0f|%.0f|%.0f|%.0f|%s|%s|%s|%s|%s', marker.id, marker.revision + 1,
-    marker.cause, marker.lostAt, marker.restartedAt, marker.emptiedAt, marker.longestTtl, marker.runId, marker.evicted,
-    marker.formerId, marker.hasFences, marker.admission)
-  return text, redis.pcall('SET', key, text).err
-end
-local function clockMs(isOptional)
-  local time = (isOptional and redis.pcall or redis.call)('TIME')
-  if time.err then return 0 end
-  return time[1] * 1000 + math.floor(time[2] / 1000)
-end
-local function updateFacts(guard, marker, flags, claimed)
-  local function has(flag) return string.find(flags, flag, 1, true) end
-  local isChanged, cause = false, nil
-  local function update(name, section, label, isAlwaysRead, causeOfChange)
-    local stored, value = marker[name], nil
-    if not isAlwaysRead and (claimed[name] == '' or claimed[name] == stored) then return end
-    local isKnown = stored == '' and not isAlwaysRead and not has('r')
-    local info = not isKnown and not has('x') and not guard.lacksInfo and redis.pcall('INFO', section)
-    local _, at = string.find(type(info) == 'string' and info or '', label, 1, true)
-    if at then value = string.sub(string.match(info, '^%w*', at + 1), -8) end
-    if type(info) == 'table' then guard.lacksInfo = true end
-    if not value and (has('n') or stored == '') then value = claimed[name] end
-    if not value or value == '' or value == stored then return end
-    marker[name], isChanged = value, true
-    if name == 'evicted' and stored ~= '' and tonumber(value) < tonumber(stored) then causeOfChange = 'reset' end
-    if stored ~= '' and not (name == 'formerId' and value == '00000000') then cause = cause or causeOfChange end
-  end
-  update('runId', 'server', 'run_id:', has('r'), 'restarted')
-  update('evicted', 'stats', 'evicted_keys:', has('e'), 'evicted')
-  update('formerId', 'replication', 'master_replid2:', false, 'replica')
-  return isChanged, cause
-end
-local function checkMarker(guard)
-  local text = redis.pcall('GET', guard.autoKey) or ''
-  if type(text) == 'table' then
-    guard.report = { -2, '', 0, text.err, 0 }
-    return
-  end
-  local version = guard.args[5]
-  local isKnown = version ~= '' and string.sub(text, 1, #version) == version
-  if isKnown and guard.mode == 'auto' then return end
-  local claimed, flags, formerRunId, agoMs, nonce, ttl, clientNow = {}, nil, nil, nil, nil, nil, nil
-  flags, claimed.runId, claimed.evicted, claimed.formerId, formerRunId, agoMs, nonce, ttl, clientNow =
-    string.match(guard.args[6], '^(%a*)|(%w*)|(%w*)|(%w*)|(%w*)|(%d+)|(%w+)|(%d+)|(%d*)$')
-  ttl = tonumber(ttl)
-  local stored = parseMarker(text)
-  local marker = stored or parseMarker('0|0|missing|0|0|0|' .. LONGEST_TTL_MIN .. '||||0|')
-  local isChanged, cause = updateFacts(guard, marker, flags, claimed)
-  if not stored then cause = 'missing' end
-  local isEmptied = (cause or marker.cause) == 'missing' and formerRunId ~= '' and marker.runId ~= '' and formerRunId ~= marker.runId
-  if ttl > tonumber(marker.longestTtl) then marker.longestTtl, isChanged = ttl, true end
-  if isKnown and not (isChanged or isEmptied or guard.lacksInfo) then return end
-  local now = guard.now > 0 and guard.now or clockMs(true)
-  local isOwnClock = now > 0
-  if not isOwnClock then now = tonumber(clientNow) or guard.deadline end
-  if cause then marker.lostAt, marker.cause, marker.hasFences = now, cause, '0' end
-  if cause == 'restarted' or isEmptied then marker.restartedAt = marker.lostAt end
-  if isEmptied then marker.cause, marker.emptiedAt = 'emptied', math.min(math.max(1, now - agoMs), marker.lostAt) end
-  if cause or isEmptied then marker.id, marker.admission, isChanged = nonce .. now % 1000000, '', true end
-  for _, name in ipairs({ 'lostAt', 'restartedAt', 'emptiedAt' }) do
-    if isOwnClock and tonumber(marker[name]) > now then marker[name], isChanged = now, true end
-  end
-  local failure = nil
-  if isChanged then text, failure = writeMarker(guard.autoKey, marker) end
-  guard.report = { -2, text, now, failure or '', guard.lacksInfo and 1 or 0 }
-end
-local function withMarker(guard, reply)
-  if not guard.report then return reply end
-  guard.report[6] = reply
-  return guard.report
-end
-local function openGuard(keys, args)
-  local key, deadline = args[4] ~= 'off' and table.remove(keys), tonumber(args[3])
-  if args[4] == 'auto' or args[4] == 'recheck' then
-    local now = deadline > 0 and clockMs(true) or 0
-    return { fullKey = key, autoKey = table.remove(keys), deadline = deadline, now = now, mode = args[4], args = args }
-  end
-  return {
-    key = key, deadline = deadline, now = (key or deadline > 0) and clockMs(not key) or 0,
-    mode = args[4], clientRunId = args[5], clientMembership = args[6], clientTtl = args[7], durable = args[8],
-    runId = nil,
-  }
-end
-local function quarantineMs(ttl) return math.ceil(ttl * 1.01) + 2 end
-local function guardReply(guard, status, number, text) return { 0, status, number, text, guard.longestTtl or 0 } end
-local function guardKey(guard, name) return string.sub(guard.key, 1, -5) .. name end
-local function saveMarker(guard, call, longestTtl, wasDurable)
-  local marker = string.format('%s|%.0f|%s|%.0f|%s|%s', guard.runId, guard.untilMs, guard.membership,
-    longestTtl or guard.longestTtl, wasDurable or guard.wasDurable, guard.cause)
-  call = call or redis.call
-  call('SET', guard.key, marker)
-end
-local function readRunId(guard)
-  if guard.mode == 'connection' then return guard.clientRunId end
-  local info = redis.call('INFO', 'server')
-  if string.find(info, 'run_id:' .. guard.clientRunId .. '\\r', 1, true) then return guard.clientRunId end
-  guard.durable = '?'
-  return string.match(info, 'run_id:(%x+)')
-end
-local function checkGuard(guard, cannotGrant)
-  if guard.deadline > 0 and guard.now > guard.deadline then return { 0, 'stale', guard.now, '', 0 } end
-  if guard.autoKey then
-    local full = redis.pcall('GET', guard.fullKey)
-    if type(full) == 'string' and string.sub(full, -6) == '|drain' then return guardReply(guard, 'drained', 0, '') end
-    checkMarker(guard)
-  end
-  if not guard.key then return nil end
-  guard.runId, guard.untilMs, guard.membership, guard.longestTtl, guard.wasDurable, guard.cause =
-    string.match(redis.call('GET', guard.key) or '', '^(%x+)|(%d+)|(%x+)|(%d+)|([01])|(%a+)$')
-  local runId = cannotGrant and guard.runId == guard.clientRunId and guard.runId or readRunId(guard)
-  local known = tonumber(guard.clientTtl)
-  guard.untilMs, guard.longestTtl = tonumber(guard.untilMs or 0), tonumber(guard.longestTtl or 0)
-  if not guard.runId then
-    guard.runId, guard.membership, guard.longestTtl, guard.wasDurable, guard.cause =
-      runId, guard.clientMembership, known, '0', 'missing'
-    guard.untilMs = guard.now + quarantineMs(guard.longestTtl)
-    redis.call('DEL', guardKey(guard, 'fence'))
-    saveMarker(guard)
-  elseif guard.runId ~= runId then
-    if guard.wasDurable == '1' and guard.durable == '?' then return guardReply(guard, 'unverified', 0, '') end
-    guard.runId = runId
-    if guard.wasDurable ~= '1' or guard.durable ~= '1' then
-      guard.longestTtl, guard.wasDurable = math.max(guard.longestTtl, known), '0'
-      guard.cause = guard.cause == 'drain' and 'drained' or 'restarted'
-      guard.untilMs = guard.now + quarantineMs(guard.longestTtl)
-      redis.call('DEL', guardKey(guard, 'fence'))
-    end
-    saveMarker(guard)
-  end
-  if guard.membership ~= guard.clientMembership then return guardReply(guard, 'config', 0, guard.membership) end
-  if guard.cause == 'drain' then return guardReply(guard, 'drained', 0, '') end
-  if guard.now < guard.untilMs and known > guard.longestTtl then
-    guard.untilMs = guard.untilMs + quarantineMs(known) - quarantineMs(guard.longestTtl)
-    guard.longestTtl = known
-    saveMarker(guard)
-  end
-  if guard.untilMs > guard.now + quarantineMs(guard.longestTtl) then
-    guard.untilMs = guard.now + quarantineMs(guard.longestTtl)
-    saveMarker(guard)
-  end
-  if guard.now < guard.untilMs then return guardReply(guard, 'quarantined', guard.untilMs - guard.now, guard.cause) end
-  return nil
-end
-local function recordTtl(guard, ttl)
-  if not guard.key then return end
-  local verified = (guard.durable == '0' or guard.durable == '1') and guard.durable or guard.wasDurable
-  if ttl <= guard.longestTtl and verified == guard.wasDurable then return end
-  local must, longest = ttl > guard.longestTtl or verified == '0', math.max(guard.longestTtl, ttl)
-  saveMarker(guard, must and redis.call or redis.pcall, longest, verified)
-  guard.longestTtl, guard.wasDurable = longest, verified
-end
-local function keyType(key)
-  local kind = redis.pcall('TYPE', key).ok
-  if kind then return kind end
-  local value = redis.pcall('GET', key)
-  return not value and 'none' or type(value) == 'string' and 'string' or 'unknown'
-end
-local function holds(key, token)
-  local value = redis.pcall('GETRANGE', key, '0', #token < 64 and '64' or #token)
-  return value == token or type(value) == 'table' and redis.pcall('GET', key) == token
-end
-local function describeKey(key, kind)
-  local VALUE_BYTES_MAX, LAST_BYTE = 1024, '1024'
-  local value = kind == 'string' and redis.pcall('GETRANGE', key, '0', LAST_BYTE)
-  if type(value) == 'table' then value = redis.call('GET', key) end
-  if value and #value > VALUE_BYTES_MAX then value = false end
-  return kind, value, tonumber(redis.pcall('PTTL', key)) or -2
-end
-local function restoreExpiry(guard, key, kind)
-  if not guard.key or kind ~= 'string' or redis.call('STRLEN', key) ~= 40 then return end
-  if not string.match(redis.call('GET', key), '^[0-9a-f]+$') then return end
-  if redis.call('PTTL', key) < 0 then redis.call('PEXPIRE', key, quarantineMs(guard.longestTtl)) end
-end
-local function setIfFree(key, token, ttl)
-  local done = redis.pcall('SET', key, token, 'PX', ttl, 'NX')
-  return done and done.ok
-end
-local function loadVerbs()
-local function acquireKeys(guard, keys, first, last, token, ttl)
-  if first == last then
-    recordTtl(guard, tonumber(ttl))
-    if setIfFree(keys[first], token, ttl) then return 0 end
-  end
-  for index = first, last do
-    local kind = keyType(keys[index])
-    if kind ~= 'none' then
-      restoreExpiry(guard, keys[index], kind)
-      return { index - first + 1, describeKey(keys[index], kind) }
-    end
-  end
-  recordTtl(guard, tonumber(ttl))
-  for index = first, last do redis.call('SET', keys[index], token, 'PX', ttl, 'NX') end
-  return 0
-end
-local function holdsAny(key, tokens)
+const EXTEND_KEYS_12 = `local function holdsAny(key, tokens)
   for token in string.gmatch(tokens, '%Z+') do
     if holds(key, token) then return true end
   end
@@ -1228,8 +470,9 @@ local function extendKeys(guard, keys, first, last, tokens, ttl)
     end
   end
   return 0
-end
-local function healKeys(guard, keys, first, last, token, ttl)
+end`;
+
+const HEAL_KEYS_13 = `local function healKeys(guard, keys, first, last, token, ttl)
   for index = first, last do
     local kind = keyType(keys[index])
     if kind ~= 'none' and (kind ~= 'string' or not holds(keys[index], token)) then
@@ -1239,8 +482,9 @@ local function healKeys(guard, keys, first, last, token, ttl)
   recordTtl(guard, tonumber(ttl))
   for index = first, last do redis.call('SET', keys[index], token, 'PX', ttl, 'NX') end
   return 0
-end
-local function releaseKeys(keys, first, last, token)
+end`;
+
+const RELEASE_KEYS_14 = `local function releaseKeys(keys, first, last, token)
   local gone, other = 0, nil
   for index = first, last do
     if holds(keys[index], token) then
@@ -1255,77 +499,9 @@ local function releaseKeys(keys, first, last, token)
     end
   end
   return other or gone
-end
-  local function release(_, keys, first, last, token) return releaseKeys(keys, first, last, token) end
-  return { a = acquireKeys, e = extendKeys, h = healKeys, r = release, v = release }
-end
-local function loadFencing(key)
-local FENCES_PER_MS, EPOCH_MS, AHEAD_MS = 4096, 1577836800000, 600000
-local RETENTION_MS = '604800000'
-local function readHighWater(key)
-  local high, floor = string.match(redis.call('GET', key) or '', '^(%d+)|(%d+)$')
-  if not high then return nil end
-  return tonumber(high), tonumber(floor)
-end
-local function writeHighWater(key, high, floor)
-  redis.call('SET', key, string.format('%.0f|%.0f', high, floor))
-end
-local function fenceAbove(counter, high, floor)
-  return 1 + (counter and math.max(tonumber(counter), floor) or high)
-end
-local function nextFence(keys, first, last, high, floor, proposed, limit, now)
-  if not high then return { 0, 'fence', 0, 'lost', 0 } end
-  local fence = tonumber(proposed)
-  for index = first, last do fence = math.max(fence, fenceAbove(redis.call('GET', keys[index]), high, floor)) end
-  local beyond = fence - tonumber(limit)
-  if beyond > 0 then return { 0, 'fence', AHEAD_MS + math.ceil(beyond / FENCES_PER_MS), 'client', 0 } end
-  local ahead = math.ceil(fence / FENCES_PER_MS) + EPOCH_MS - now
-  if now > 0 and ahead > AHEAD_MS then return { 0, 'fence', ahead, 'node', 0 } end
-  return fence
-end
-local function writeCounters(keys, first, last, fence)
-  local text = string.format('%.0f', fence)
-  for index = first, last do redis.call('SET', keys[index], text, 'PX', RETENTION_MS) end
-end
-local function openHighWater(key)
-  return { key = key, high = nil, floor = nil, isRead = false, isRaised = false }
-end
-local function loadHighWater(water)
-  if not water.isRead then water.high, water.floor = readHighWater(water.key) end
-  water.isRead = true
-end
-local function flushHighWater(water)
-  if water.isRaised then writeHighWater(water.key, water.high, water.floor) end
-end
-local function findHolder(guard, keys, first, last)
-  for index = first, last do
-    local kind = keyType(keys[index])
-    if kind ~= 'none' then
-      restoreExpiry(guard, keys[index], kind)
-      return { index - first + 1, describeKey(keys[index], kind) }
-    end
-  end
-  return nil
-end
-local function acquireFencedKeys(guard, keys, first, last, token, ttl, water, proposed, limit)
-  local isSingle, firstCounter, lastCounter = first == last, last + 1, 2 * last - first + 1
-  loadHighWater(water)
-  local holder = not isSingle and findHolder(guard, keys, first, last)
-  if holder then return holder end
-  local fence = nextFence(keys, firstCounter, lastCounter, water.high, water.floor, proposed, limit, guard.now)
-  if type(fence) == 'table' then return isSingle and findHolder(guard, keys, first, last) or fence end
-  recordTtl(guard, tonumber(ttl))
-  local done = isSingle and redis.pcall('SET', keys[first], token, 'PX', ttl, 'NX')
-  if not (done and done.ok) then
-    holder = isSingle and findHolder(guard, keys, first, last)
-    if holder then return holder end
-    for index = first, last do redis.call('SET', keys[index], token, 'PX', ttl, 'NX') end
-  end
-  water.high, water.isRaised = math.max(water.high, fence), true
-  writeCounters(keys, firstCounter, lastCounter, fence)
-  return fence
-end
-local function readCounters(water, keys, first, last)
+end`;
+
+const FENCED_FAST_PATH_15 = `local function readCounters(water, keys, first, last)
   loadHighWater(water)
   local names = {}
   for index = first, last, 2 do names[#names + 1] = keys[index] end
@@ -1343,7 +519,53 @@ local function setFencedIfFree(water, now, key, token, ttl, counterKey, counter,
   local done = redis.pcall('SET', counterKey, text, 'PX', RETENTION_MS)
   if not done.ok then return { -1, done.err } end
   return fence == asked and 0 or fence
+end`;
+
+export const BATCH = script(`
+local function deleteIfAllHeld(keys, first, last, tokens, firstToken)
+  local values = redis.pcall('MGET', unpack(keys, first, last))
+  for offset = 0, last - first do
+    if values[offset + 1] ~= tokens[firstToken + offset] then return false end
+  end
+  return type(redis.pcall('DEL', unpack(keys, first, last))) == 'number'
 end
+${GUARD_KEYS_9}
+local granted, group = 0, tonumber(ARGV[1])
+if ARGV[group + 2] == '1' and #ARGV == group + 4 + ARGV[group + 1] then
+  local keys, args, call = KEYS, ARGV, redis.pcall
+  local size, ttl, deadline = tonumber(args[group + 1]), args[group + 3], args[group + 4]
+  if args[group] == 'v' and deleteIfAllHeld(keys, 1, size, args, group + 5) then return size end
+  if args[group] == 'a' and countIdleGuardKeys(keys, args) then
+    local time = deadline ~= '0' and call('TIME')
+    if not time or time[1] and time[1] * 1000 + time[2] / 1000 <= deadline + 0 then
+      for index = 1, size do
+        local done = call('SET', keys[index], args[group + 4 + index], 'PX', ttl, 'NX')
+        if not (done and done.ok) then break end
+        granted = index
+      end
+      if granted == size then return granted end
+    end
+  end
+end
+${AUTO_MARKER_0}
+${CLOCK_1}
+${AUTO_GUARD_2}
+${GUARD_3}
+${INSPECT_KEY_5}
+${RESTORE_EXPIRY_6}
+${SET_IF_FREE_10}
+local function loadVerbs()
+${ACQUIRE_KEYS_11}
+${EXTEND_KEYS_12}
+${HEAL_KEYS_13}
+${RELEASE_KEYS_14}
+  local function release(_, keys, first, last, token) return releaseKeys(keys, first, last, token) end
+  return { a = acquireKeys, e = extendKeys, h = healKeys, r = release, v = release }
+end
+local function loadFencing(key)
+${FENCES_4}
+${ACQUIRE_FENCED_KEYS_7}
+${FENCED_FAST_PATH_15}
   return openHighWater(key),
     { acquire = acquireFencedKeys, setIfFree = setFencedIfFree, readCounters = readCounters, flush = flushHighWater }
 end
@@ -1400,166 +622,10 @@ for index = 1, count do replies[index] = replies[index] or 0 end
 return withMarker(guard, replies)`);
 
 export const BOOTSTRAP = script(`
-local LONGEST_TTL_MIN = 60000
-local function parseMarker(text)
-  local marker = {}
-  marker.id, marker.revision, marker.cause, marker.lostAt, marker.restartedAt, marker.emptiedAt, marker.longestTtl,
-  marker.runId, marker.evicted, marker.formerId, marker.hasFences, marker.admission = string.match(
-    type(text) == 'string' and text or '', '^(%w+)|(%d+)|(%a+)|(%d+)|(%d+)|(%d+)|(%d+)|(%w*)|(%w*)|(%w*)|([01])|([%w,]*)')
-  return marker.id and marker
-end
-local function writeMarker(key, marker)
-  local text = string.format('%s|%.0f|%s|%.0f|%.0f|%.0f|%.0f|%s|%s|%s|%s|%s', marker.id, marker.revision + 1,
-    marker.cause, marker.lostAt, marker.restartedAt, marker.emptiedAt, marker.longestTtl, marker.runId, marker.evicted,
-    marker.formerId, marker.hasFences, marker.admission)
-  return text, redis.pcall('SET', key, text).err
-end
-local function clockMs(isOptional)
-  local time = (isOptional and redis.pcall or redis.call)('TIME')
-  if time.err then return 0 end
-  return time[1] * 1000 + math.floor(time[2] / 1000)
-end
-local function updateFacts(guard, marker, flags, claimed)
-  local function has(flag) return string.find(flags, flag, 1, true) end
-  local isChanged, cause = false, nil
-  local function update(name, section, label, isAlwaysRead, causeOfChange)
-    local stored, value = marker[name], nil
-    if not isAlwaysRead and (claimed[name] == '' or claimed[name] == stored) then return end
-    local isKnown = stored == '' and not isAlwaysRead and not has('r')
-    local info = not isKnown and not has('x') and not guard.lacksInfo and redis.pcall('INFO', section)
-    local _, at = string.find(type(info) == 'string' and info or '', label, 1, true)
-    if at then value = string.sub(string.match(info, '^%w*', at + 1), -8) end
-    if type(info) == 'table' then guard.lacksInfo = true end
-    if not value and (has('n') or stored == '') then value = claimed[name] end
-    if not value or value == '' or value == stored then return end
-    marker[name], isChanged = value, true
-    if name == 'evicted' and stored ~= '' and tonumber(value) < tonumber(stored) then causeOfChange = 'reset' end
-    if stored ~= '' and not (name == 'formerId' and value == '00000000') then cause = cause or causeOfChange end
-  end
-  update('runId', 'server', 'run_id:', has('r'), 'restarted')
-  update('evicted', 'stats', 'evicted_keys:', has('e'), 'evicted')
-  update('formerId', 'replication', 'master_replid2:', false, 'replica')
-  return isChanged, cause
-end
-local function checkMarker(guard)
-  local text = redis.pcall('GET', guard.autoKey) or ''
-  if type(text) == 'table' then
-    guard.report = { -2, '', 0, text.err, 0 }
-    return
-  end
-  local version = guard.args[5]
-  local isKnown = version ~= '' and string.sub(text, 1, #version) == version
-  if isKnown and guard.mode == 'auto' then return end
-  local claimed, flags, formerRunId, agoMs, nonce, ttl, clientNow = {}, nil, nil, nil, nil, nil, nil
-  flags, claimed.runId, claimed.evicted, claimed.formerId, formerRunId, agoMs, nonce, ttl, clientNow =
-    string.match(guard.args[6], '^(%a*)|(%w*)|(%w*)|(%w*)|(%w*)|(%d+)|(%w+)|(%d+)|(%d*)$')
-  ttl = tonumber(ttl)
-  local stored = parseMarker(text)
-  local marker = stored or parseMarker('0|0|missing|0|0|0|' .. LONGEST_TTL_MIN .. '||||0|')
-  local isChanged, cause = updateFacts(guard, marker, flags, claimed)
-  if not stored then cause = 'missing' end
-  local isEmptied = (cause or marker.cause) == 'missing' and formerRunId ~= '' and marker.runId ~= '' and formerRunId ~= marker.runId
-  if ttl > tonumber(marker.longestTtl) then marker.longestTtl, isChanged = ttl, true end
-  if isKnown and not (isChanged or isEmptied or guard.lacksInfo) then return end
-  local now = guard.now > 0 and guard.now or clockMs(true)
-  local isOwnClock = now > 0
-  if not isOwnClock then now = tonumber(clientNow) or guard.deadline end
-  if cause then marker.lostAt, marker.cause, marker.hasFences = now, cause, '0' end
-  if cause == 'restarted' or isEmptied then marker.restartedAt = marker.lostAt end
-  if isEmptied then marker.cause, marker.emptiedAt = 'emptied', math.min(math.max(1, now - agoMs), marker.lostAt) end
-  if cause or isEmptied then marker.id, marker.admission, isChanged = nonce .. now % 1000000, '', true end
-  for _, name in ipairs({ 'lostAt', 'restartedAt', 'emptiedAt' }) do
-    if isOwnClock and tonumber(marker[name]) > now then marker[name], isChanged = now, true end
-  end
-  local failure = nil
-  if isChanged then text, failure = writeMarker(guard.autoKey, marker) end
-  guard.report = { -2, text, now, failure or '', guard.lacksInfo and 1 or 0 }
-end
-local function withMarker(guard, reply)
-  if not guard.report then return reply end
-  guard.report[6] = reply
-  return guard.report
-end
-local function openGuard(keys, args)
-  local key, deadline = args[4] ~= 'off' and table.remove(keys), tonumber(args[3])
-  if args[4] == 'auto' or args[4] == 'recheck' then
-    local now = deadline > 0 and clockMs(true) or 0
-    return { fullKey = key, autoKey = table.remove(keys), deadline = deadline, now = now, mode = args[4], args = args }
-  end
-  return {
-    key = key, deadline = deadline, now = (key or deadline > 0) and clockMs(not key) or 0,
-    mode = args[4], clientRunId = args[5], clientMembership = args[6], clientTtl = args[7], durable = args[8],
-    runId = nil,
-  }
-end
-local function quarantineMs(ttl) return math.ceil(ttl * 1.01) + 2 end
-local function guardReply(guard, status, number, text) return { 0, status, number, text, guard.longestTtl or 0 } end
-local function guardKey(guard, name) return string.sub(guard.key, 1, -5) .. name end
-local function saveMarker(guard, call, longestTtl, wasDurable)
-  local marker = string.format('%s|%.0f|%s|%.0f|%s|%s', guard.runId, guard.untilMs, guard.membership,
-    longestTtl or guard.longestTtl, wasDurable or guard.wasDurable, guard.cause)
-  call = call or redis.call
-  call('SET', guard.key, marker)
-end
-local function readRunId(guard)
-  if guard.mode == 'connection' then return guard.clientRunId end
-  local info = redis.call('INFO', 'server')
-  if string.find(info, 'run_id:' .. guard.clientRunId .. '\\r', 1, true) then return guard.clientRunId end
-  guard.durable = '?'
-  return string.match(info, 'run_id:(%x+)')
-end
-local function checkGuard(guard, cannotGrant)
-  if guard.deadline > 0 and guard.now > guard.deadline then return { 0, 'stale', guard.now, '', 0 } end
-  if guard.autoKey then
-    local full = redis.pcall('GET', guard.fullKey)
-    if type(full) == 'string' and string.sub(full, -6) == '|drain' then return guardReply(guard, 'drained', 0, '') end
-    checkMarker(guard)
-  end
-  if not guard.key then return nil end
-  guard.runId, guard.untilMs, guard.membership, guard.longestTtl, guard.wasDurable, guard.cause =
-    string.match(redis.call('GET', guard.key) or '', '^(%x+)|(%d+)|(%x+)|(%d+)|([01])|(%a+)$')
-  local runId = cannotGrant and guard.runId == guard.clientRunId and guard.runId or readRunId(guard)
-  local known = tonumber(guard.clientTtl)
-  guard.untilMs, guard.longestTtl = tonumber(guard.untilMs or 0), tonumber(guard.longestTtl or 0)
-  if not guard.runId then
-    guard.runId, guard.membership, guard.longestTtl, guard.wasDurable, guard.cause =
-      runId, guard.clientMembership, known, '0', 'missing'
-    guard.untilMs = guard.now + quarantineMs(guard.longestTtl)
-    redis.call('DEL', guardKey(guard, 'fence'))
-    saveMarker(guard)
-  elseif guard.runId ~= runId then
-    if guard.wasDurable == '1' and guard.durable == '?' then return guardReply(guard, 'unverified', 0, '') end
-    guard.runId = runId
-    if guard.wasDurable ~= '1' or guard.durable ~= '1' then
-      guard.longestTtl, guard.wasDurable = math.max(guard.longestTtl, known), '0'
-      guard.cause = guard.cause == 'drain' and 'drained' or 'restarted'
-      guard.untilMs = guard.now + quarantineMs(guard.longestTtl)
-      redis.call('DEL', guardKey(guard, 'fence'))
-    end
-    saveMarker(guard)
-  end
-  if guard.membership ~= guard.clientMembership then return guardReply(guard, 'config', 0, guard.membership) end
-  if guard.cause == 'drain' then return guardReply(guard, 'drained', 0, '') end
-  if guard.now < guard.untilMs and known > guard.longestTtl then
-    guard.untilMs = guard.untilMs + quarantineMs(known) - quarantineMs(guard.longestTtl)
-    guard.longestTtl = known
-    saveMarker(guard)
-  end
-  if guard.untilMs > guard.now + quarantineMs(guard.longestTtl) then
-    guard.untilMs = guard.now + quarantineMs(guard.longestTtl)
-    saveMarker(guard)
-  end
-  if guard.now < guard.untilMs then return guardReply(guard, 'quarantined', guard.untilMs - guard.now, guard.cause) end
-  return nil
-end
-local function recordTtl(guard, ttl)
-  if not guard.key then return end
-  local verified = (guard.durable == '0' or guard.durable == '1') and guard.durable or guard.wasDurable
-  if ttl <= guard.longestTtl and verified == guard.wasDurable then return end
-  local must, longest = ttl > guard.longestTtl or verified == '0', math.max(guard.longestTtl, ttl)
-  saveMarker(guard, must and redis.call or redis.pcall, longest, verified)
-  guard.longestTtl, guard.wasDurable = longest, verified
-end
+${AUTO_MARKER_0}
+${CLOCK_1}
+${AUTO_GUARD_2}
+${GUARD_3}
 local guard = openGuard(KEYS, ARGV)
 if guard.autoKey then checkMarker(guard) end
 local autoKey = guard.autoKey or guardKey(guard, 'auto')
@@ -1584,166 +650,10 @@ saveMarker(guard)
 return guardReply(guard, 'admitted', 0, '')`);
 
 export const DRAIN = script(`
-local LONGEST_TTL_MIN = 60000
-local function parseMarker(text)
-  local marker = {}
-  marker.id, marker.revision, marker.cause, marker.lostAt, marker.restartedAt, marker.emptiedAt, marker.longestTtl,
-  marker.runId, marker.evicted, marker.formerId, marker.hasFences, marker.admission = string.match(
-    type(text) == 'string' and text or '', '^(%w+)|(%d+)|(%a+)|(%d+)|(%d+)|(%d+)|(%d+)|(%w*)|(%w*)|(%w*)|([01])|([%w,]*)')
-  return marker.id and marker
-end
-local function writeMarker(key, marker)
-  local text = string.format('%s|%.0f|%s|%.0f|%.0f|%.0f|%.0f|%s|%s|%s|%s|%s', marker.id, marker.revision + 1,
-    marker.cause, marker.lostAt, marker.restartedAt, marker.emptiedAt, marker.longestTtl, marker.runId, marker.evicted,
-    marker.formerId, marker.hasFences, marker.admission)
-  return text, redis.pcall('SET', key, text).err
-end
-local function clockMs(isOptional)
-  local time = (isOptional and redis.pcall or redis.call)('TIME')
-  if time.err then return 0 end
-  return time[1] * 1000 + math.floor(time[2] / 1000)
-end
-local function updateFacts(guard, marker, flags, claimed)
-  local function has(flag) return string.find(flags, flag, 1, true) end
-  local isChanged, cause = false, nil
-  local function update(name, section, label, isAlwaysRead, causeOfChange)
-    local stored, value = marker[name], nil
-    if not isAlwaysRead and (claimed[name] == '' or claimed[name] == stored) then return end
-    local isKnown = stored == '' and not isAlwaysRead and not has('r')
-    local info = not isKnown and not has('x') and not guard.lacksInfo and redis.pcall('INFO', section)
-    local _, at = string.find(type(info) == 'string' and info or '', label, 1, true)
-    if at then value = string.sub(string.match(info, '^%w*', at + 1), -8) end
-    if type(info) == 'table' then guard.lacksInfo = true end
-    if not value and (has('n') or stored == '') then value = claimed[name] end
-    if not value or value == '' or value == stored then return end
-    marker[name], isChanged = value, true
-    if name == 'evicted' and stored ~= '' and tonumber(value) < tonumber(stored) then causeOfChange = 'reset' end
-    if stored ~= '' and not (name == 'formerId' and value == '00000000') then cause = cause or causeOfChange end
-  end
-  update('runId', 'server', 'run_id:', has('r'), 'restarted')
-  update('evicted', 'stats', 'evicted_keys:', has('e'), 'evicted')
-  update('formerId', 'replication', 'master_replid2:', false, 'replica')
-  return isChanged, cause
-end
-local function checkMarker(guard)
-  local text = redis.pcall('GET', guard.autoKey) or ''
-  if type(text) == 'table' then
-    guard.report = { -2, '', 0, text.err, 0 }
-    return
-  end
-  local version = guard.args[5]
-  local isKnown = version ~= '' and string.sub(text, 1, #version) == version
-  if isKnown and guard.mode == 'auto' then return end
-  local claimed, flags, formerRunId, agoMs, nonce, ttl, clientNow = {}, nil, nil, nil, nil, nil, nil
-  flags, claimed.runId, claimed.evicted, claimed.formerId, formerRunId, agoMs, nonce, ttl, clientNow =
-    string.match(guard.args[6], '^(%a*)|(%w*)|(%w*)|(%w*)|(%w*)|(%d+)|(%w+)|(%d+)|(%d*)$')
-  ttl = tonumber(ttl)
-  local stored = parseMarker(text)
-  local marker = stored or parseMarker('0|0|missing|0|0|0|' .. LONGEST_TTL_MIN .. '||||0|')
-  local isChanged, cause = updateFacts(guard, marker, flags, claimed)
-  if not stored then cause = 'missing' end
-  local isEmptied = (cause or marker.cause) == 'missing' and formerRunId ~= '' and marker.runId ~= '' and formerRunId ~= marker.runId
-  if ttl > tonumber(marker.longestTtl) then marker.longestTtl, isChanged = ttl, true end
-  if isKnown and not (isChanged or isEmptied or guard.lacksInfo) then return end
-  local now = guard.now > 0 and guard.now or clockMs(true)
-  local isOwnClock = now > 0
-  if not isOwnClock then now = tonumber(clientNow) or guard.deadline end
-  if cause then marker.lostAt, marker.cause, marker.hasFences = now, cause, '0' end
-  if cause == 'restarted' or isEmptied then marker.restartedAt = marker.lostAt end
-  if isEmptied then marker.cause, marker.emptiedAt = 'emptied', math.min(math.max(1, now - agoMs), marker.lostAt) end
-  if cause or isEmptied then marker.id, marker.admission, isChanged = nonce .. now % 1000000, '', true end
-  for _, name in ipairs({ 'lostAt', 'restartedAt', 'emptiedAt' }) do
-    if isOwnClock and tonumber(marker[name]) > now then marker[name], isChanged = now, true end
-  end
-  local failure = nil
-  if isChanged then text, failure = writeMarker(guard.autoKey, marker) end
-  guard.report = { -2, text, now, failure or '', guard.lacksInfo and 1 or 0 }
-end
-local function withMarker(guard, reply)
-  if not guard.report then return reply end
-  guard.report[6] = reply
-  return guard.report
-end
-local function openGuard(keys, args)
-  local key, deadline = args[4] ~= 'off' and table.remove(keys), tonumber(args[3])
-  if args[4] == 'auto' or args[4] == 'recheck' then
-    local now = deadline > 0 and clockMs(true) or 0
-    return { fullKey = key, autoKey = table.remove(keys), deadline = deadline, now = now, mode = args[4], args = args }
-  end
-  return {
-    key = key, deadline = deadline, now = (key or deadline > 0) and clockMs(not key) or 0,
-    mode = args[4], clientRunId = args[5], clientMembership = args[6], clientTtl = args[7], durable = args[8],
-    runId = nil,
-  }
-end
-local function quarantineMs(ttl) return math.ceil(ttl * 1.01) + 2 end
-local function guardReply(guard, status, number, text) return { 0, status, number, text, guard.longestTtl or 0 } end
-local function guardKey(guard, name) return string.sub(guard.key, 1, -5) .. name end
-local function saveMarker(guard, call, longestTtl, wasDurable)
-  local marker = string.format('%s|%.0f|%s|%.0f|%s|%s', guard.runId, guard.untilMs, guard.membership,
-    longestTtl or guard.longestTtl, wasDurable or guard.wasDurable, guard.cause)
-  call = call or redis.call
-  call('SET', guard.key, marker)
-end
-local function readRunId(guard)
-  if guard.mode == 'connection' then return guard.clientRunId end
-  local info = redis.call('INFO', 'server')
-  if string.find(info, 'run_id:' .. guard.clientRunId .. '\\r', 1, true) then return guard.clientRunId end
-  guard.durable = '?'
-  return string.match(info, 'run_id:(%x+)')
-end
-local function checkGuard(guard, cannotGrant)
-  if guard.deadline > 0 and guard.now > guard.deadline then return { 0, 'stale', guard.now, '', 0 } end
-  if guard.autoKey then
-    local full = redis.pcall('GET', guard.fullKey)
-    if type(full) == 'string' and string.sub(full, -6) == '|drain' then return guardReply(guard, 'drained', 0, '') end
-    checkMarker(guard)
-  end
-  if not guard.key then return nil end
-  guard.runId, guard.untilMs, guard.membership, guard.longestTtl, guard.wasDurable, guard.cause =
-    string.match(redis.call('GET', guard.key) or '', '^(%x+)|(%d+)|(%x+)|(%d+)|([01])|(%a+)$')
-  local runId = cannotGrant and guard.runId == guard.clientRunId and guard.runId or readRunId(guard)
-  local known = tonumber(guard.clientTtl)
-  guard.untilMs, guard.longestTtl = tonumber(guard.untilMs or 0), tonumber(guard.longestTtl or 0)
-  if not guard.runId then
-    guard.runId, guard.membership, guard.longestTtl, guard.wasDurable, guard.cause =
-      runId, guard.clientMembership, known, '0', 'missing'
-    guard.untilMs = guard.now + quarantineMs(guard.longestTtl)
-    redis.call('DEL', guardKey(guard, 'fence'))
-    saveMarker(guard)
-  elseif guard.runId ~= runId then
-    if guard.wasDurable == '1' and guard.durable == '?' then return guardReply(guard, 'unverified', 0, '') end
-    guard.runId = runId
-    if guard.wasDurable ~= '1' or guard.durable ~= '1' then
-      guard.longestTtl, guard.wasDurable = math.max(guard.longestTtl, known), '0'
-      guard.cause = guard.cause == 'drain' and 'drained' or 'restarted'
-      guard.untilMs = guard.now + quarantineMs(guard.longestTtl)
-      redis.call('DEL', guardKey(guard, 'fence'))
-    end
-    saveMarker(guard)
-  end
-  if guard.membership ~= guard.clientMembership then return guardReply(guard, 'config', 0, guard.membership) end
-  if guard.cause == 'drain' then return guardReply(guard, 'drained', 0, '') end
-  if guard.now < guard.untilMs and known > guard.longestTtl then
-    guard.untilMs = guard.untilMs + quarantineMs(known) - quarantineMs(guard.longestTtl)
-    guard.longestTtl = known
-    saveMarker(guard)
-  end
-  if guard.untilMs > guard.now + quarantineMs(guard.longestTtl) then
-    guard.untilMs = guard.now + quarantineMs(guard.longestTtl)
-    saveMarker(guard)
-  end
-  if guard.now < guard.untilMs then return guardReply(guard, 'quarantined', guard.untilMs - guard.now, guard.cause) end
-  return nil
-end
-local function recordTtl(guard, ttl)
-  if not guard.key then return end
-  local verified = (guard.durable == '0' or guard.durable == '1') and guard.durable or guard.wasDurable
-  if ttl <= guard.longestTtl and verified == guard.wasDurable then return end
-  local must, longest = ttl > guard.longestTtl or verified == '0', math.max(guard.longestTtl, ttl)
-  saveMarker(guard, must and redis.call or redis.pcall, longest, verified)
-  guard.longestTtl, guard.wasDurable = longest, verified
-end
+${AUTO_MARKER_0}
+${CLOCK_1}
+${AUTO_GUARD_2}
+${GUARD_3}
 local guard = openGuard(KEYS, ARGV)
 local refusal = checkGuard(guard)
 if refusal then return refusal end
@@ -1800,506 +710,41 @@ need('publish', 'redlock:{guard}:handed:dry', '')
 return { denied, grants, missing }`);
 
 export const EXTEND = script(`
-local LONGEST_TTL_MIN = 60000
-local function parseMarker(text)
-  local marker = {}
-  marker.id, marker.revision, marker.cause, marker.lostAt, marker.restartedAt, marker.emptiedAt, marker.longestTtl,
-  marker.runId, marker.evicted, marker.formerId, marker.hasFences, marker.admission = string.match(
-    type(text) == 'string' and text or '', '^(%w+)|(%d+)|(%a+)|(%d+)|(%d+)|(%d+)|(%d+)|(%w*)|(%w*)|(%w*)|([01])|([%w,]*)')
-  return marker.id and marker
-end
-local function writeMarker(key, marker)
-  local text = string.format('%s|%.0f|%s|%.0f|%.0f|%.0f|%.0f|%s|%s|%s|%s|%s', marker.id, marker.revision + 1,
-    marker.cause, marker.lostAt, marker.restartedAt, marker.emptiedAt, marker.longestTtl, marker.runId, marker.evicted,
-    marker.formerId, marker.hasFences, marker.admission)
-  return text, redis.pcall('SET', key, text).err
-end
-local function clockMs(isOptional)
-  local time = (isOptional and redis.pcall or redis.call)('TIME')
-  if time.err then return 0 end
-  return time[1] * 1000 + math.floor(time[2] / 1000)
-end
-local function updateFacts(guard, marker, flags, claimed)
-  local function has(flag) return string.find(flags, flag, 1, true) end
-  local isChanged, cause = false, nil
-  local function update(name, section, label, isAlwaysRead, causeOfChange)
-    local stored, value = marker[name], nil
-    if not isAlwaysRead and (claimed[name] == '' or claimed[name] == stored) then return end
-    local isKnown = stored == '' and not isAlwaysRead and not has('r')
-    local info = not isKnown and not has('x') and not guard.lacksInfo and redis.pcall('INFO', section)
-    local _, at = string.find(type(info) == 'string' and info or '', label, 1, true)
-    if at then value = string.sub(string.match(info, '^%w*', at + 1), -8) end
-    if type(info) == 'table' then guard.lacksInfo = true end
-    if not value and (has('n') or stored == '') then value = claimed[name] end
-    if not value or value == '' or value == stored then return end
-    marker[name], isChanged = value, true
-    if name == 'evicted' and stored ~= '' and tonumber(value) < tonumber(stored) then causeOfChange = 'reset' end
-    if stored ~= '' and not (name == 'formerId' and value == '00000000') then cause = cause or causeOfChange end
-  end
-  update('runId', 'server', 'run_id:', has('r'), 'restarted')
-  update('evicted', 'stats', 'evicted_keys:', has('e'), 'evicted')
-  update('formerId', 'replication', 'master_replid2:', false, 'replica')
-  return isChanged, cause
-end
-local function checkMarker(guard)
-  local text = redis.pcall('GET', guard.autoKey) or ''
-  if type(text) == 'table' then
-    guard.report = { -2, '', 0, text.err, 0 }
-    return
-  end
-  local version = guard.args[5]
-  local isKnown = version ~= '' and string.sub(text, 1, #version) == version
-  if isKnown and guard.mode == 'auto' then return end
-  local claimed, flags, formerRunId, agoMs, nonce, ttl, clientNow = {}, nil, nil, nil, nil, nil, nil
-  flags, claimed.runId, claimed.evicted, claimed.formerId, formerRunId, agoMs, nonce, ttl, clientNow =
-    string.match(guard.args[6], '^(%a*)|(%w*)|(%w*)|(%w*)|(%w*)|(%d+)|(%w+)|(%d+)|(%d*)$')
-  ttl = tonumber(ttl)
-  local stored = parseMarker(text)
-  local marker = stored or parseMarker('0|0|missing|0|0|0|' .. LONGEST_TTL_MIN .. '||||0|')
-  local isChanged, cause = updateFacts(guard, marker, flags, claimed)
-  if not stored then cause = 'missing' end
-  local isEmptied = (cause or marker.cause) == 'missing' and formerRunId ~= '' and marker.runId ~= '' and formerRunId ~= marker.runId
-  if ttl > tonumber(marker.longestTtl) then marker.longestTtl, isChanged = ttl, true end
-  if isKnown and not (isChanged or isEmptied or guard.lacksInfo) then return end
-  local now = guard.now > 0 and guard.now or clockMs(true)
-  local isOwnClock = now > 0
-  if not isOwnClock then now = tonumber(clientNow) or guard.deadline end
-  if cause then marker.lostAt, marker.cause, marker.hasFences = now, cause, '0' end
-  if cause == 'restarted' or isEmptied then marker.restartedAt = marker.lostAt end
-  if isEmptied then marker.cause, marker.emptiedAt = 'emptied', math.min(math.max(1, now - agoMs), marker.lostAt) end
-  if cause or isEmptied then marker.id, marker.admission, isChanged = nonce .. now % 1000000, '', true end
-  for _, name in ipairs({ 'lostAt', 'restartedAt', 'emptiedAt' }) do
-    if isOwnClock and tonumber(marker[name]) > now then marker[name], isChanged = now, true end
-  end
-  local failure = nil
-  if isChanged then text, failure = writeMarker(guard.autoKey, marker) end
-  guard.report = { -2, text, now, failure or '', guard.lacksInfo and 1 or 0 }
-end
-local function withMarker(guard, reply)
-  if not guard.report then return reply end
-  guard.report[6] = reply
-  return guard.report
-end
-local function openGuard(keys, args)
-  local key, deadline = args[4] ~= 'off' and table.remove(keys), tonumber(args[3])
-  if args[4] == 'auto' or args[4] == 'recheck' then
-    local now = deadline > 0 and clockMs(true) or 0
-    return { fullKey = key, autoKey = table.remove(keys), deadline = deadline, now = now, mode = args[4], args = args }
-  end
-  return {
-    key = key, deadline = deadline, now = (key or deadline > 0) and clockMs(not key) or 0,
-    mode = args[4], clientRunId = args[5], clientMembership = args[6], clientTtl = args[7], durable = args[8],
-    runId = nil,
-  }
-end
-local function quarantineMs(ttl) return math.ceil(ttl * 1.01) + 2 end
-local function guardReply(guard, status, number, text) return { 0, status, number, text, guard.longestTtl or 0 } end
-local function guardKey(guard, name) return string.sub(guard.key, 1, -5) .. name end
-local function saveMarker(guard, call, longestTtl, wasDurable)
-  local marker = string.format('%s|%.0f|%s|%.0f|%s|%s', guard.runId, guard.untilMs, guard.membership,
-    longestTtl or guard.longestTtl, wasDurable or guard.wasDurable, guard.cause)
-  call = call or redis.call
-  call('SET', guard.key, marker)
-end
-local function readRunId(guard)
-  if guard.mode == 'connection' then return guard.clientRunId end
-  local info = redis.call('INFO', 'server')
-  if string.find(info, 'run_id:' .. guard.clientRunId .. '\\r', 1, true) then return guard.clientRunId end
-  guard.durable = '?'
-  return string.match(info, 'run_id:(%x+)')
-end
-local function checkGuard(guard, cannotGrant)
-  if guard.deadline > 0 and guard.now > guard.deadline then return { 0, 'stale', guard.now, '', 0 } end
-  if guard.autoKey then
-    local full = redis.pcall('GET', guard.fullKey)
-    if type(full) == 'string' and string.sub(full, -6) == '|drain' then return guardReply(guard, 'drained', 0, '') end
-    checkMarker(guard)
-  end
-  if not guard.key then return nil end
-  guard.runId, guard.untilMs, guard.membership, guard.longestTtl, guard.wasDurable, guard.cause =
-    string.match(redis.call('GET', guard.key) or '', '^(%x+)|(%d+)|(%x+)|(%d+)|([01])|(%a+)$')
-  local runId = cannotGrant and guard.runId == guard.clientRunId and guard.runId or readRunId(guard)
-  local known = tonumber(guard.clientTtl)
-  guard.untilMs, guard.longestTtl = tonumber(guard.untilMs or 0), tonumber(guard.longestTtl or 0)
-  if not guard.runId then
-    guard.runId, guard.membership, guard.longestTtl, guard.wasDurable, guard.cause =
-      runId, guard.clientMembership, known, '0', 'missing'
-    guard.untilMs = guard.now + quarantineMs(guard.longestTtl)
-    redis.call('DEL', guardKey(guard, 'fence'))
-    saveMarker(guard)
-  elseif guard.runId ~= runId then
-    if guard.wasDurable == '1' and guard.durable == '?' then return guardReply(guard, 'unverified', 0, '') end
-    guard.runId = runId
-    if guard.wasDurable ~= '1' or guard.durable ~= '1' then
-      guard.longestTtl, guard.wasDurable = math.max(guard.longestTtl, known), '0'
-      guard.cause = guard.cause == 'drain' and 'drained' or 'restarted'
-      guard.untilMs = guard.now + quarantineMs(guard.longestTtl)
-      redis.call('DEL', guardKey(guard, 'fence'))
-    end
-    saveMarker(guard)
-  end
-  if guard.membership ~= guard.clientMembership then return guardReply(guard, 'config', 0, guard.membership) end
-  if guard.cause == 'drain' then return guardReply(guard, 'drained', 0, '') end
-  if guard.now < guard.untilMs and known > guard.longestTtl then
-    guard.untilMs = guard.untilMs + quarantineMs(known) - quarantineMs(guard.longestTtl)
-    guard.longestTtl = known
-    saveMarker(guard)
-  end
-  if guard.untilMs > guard.now + quarantineMs(guard.longestTtl) then
-    guard.untilMs = guard.now + quarantineMs(guard.longestTtl)
-    saveMarker(guard)
-  end
-  if guard.now < guard.untilMs then return guardReply(guard, 'quarantined', guard.untilMs - guard.now, guard.cause) end
-  return nil
-end
-local function recordTtl(guard, ttl)
-  if not guard.key then return end
-  local verified = (guard.durable == '0' or guard.durable == '1') and guard.durable or guard.wasDurable
-  if ttl <= guard.longestTtl and verified == guard.wasDurable then return end
-  local must, longest = ttl > guard.longestTtl or verified == '0', math.max(guard.longestTtl, ttl)
-  saveMarker(guard, must and redis.call or redis.pcall, longest, verified)
-  guard.longestTtl, guard.wasDurable = longest, verified
-end
-local function keyType(key)
-  local kind = redis.pcall('TYPE', key).ok
-  if kind then return kind end
-  local value = redis.pcall('GET', key)
-  return not value and 'none' or type(value) == 'string' and 'string' or 'unknown'
-end
-local function holds(key, token)
-  local value = redis.pcall('GETRANGE', key, '0', #token < 64 and '64' or #token)
-  return value == token or type(value) == 'table' and redis.pcall('GET', key) == token
-end
-local function describeKey(key, kind)
-  local VALUE_BYTES_MAX, LAST_BYTE = 1024, '1024'
-  local value = kind == 'string' and redis.pcall('GETRANGE', key, '0', LAST_BYTE)
-  if type(value) == 'table' then value = redis.call('GET', key) end
-  if value and #value > VALUE_BYTES_MAX then value = false end
-  return kind, value, tonumber(redis.pcall('PTTL', key)) or -2
-end
-local function holdsAny(key, tokens)
-  for token in string.gmatch(tokens, '%Z+') do
-    if holds(key, token) then return true end
-  end
-  return false
-end
-local function extendKeys(guard, keys, first, last, tokens, ttl)
-  local token, missing = string.match(tokens, '%Z*'), 0
-  for index = first, last do
-    local kind = keyType(keys[index])
-    if kind == 'none' then
-      if missing == 0 then missing = index - first + 1 end
-    elseif kind ~= 'string' or not holdsAny(keys[index], tokens) then
-      return { index - first + 1, describeKey(keys[index], kind) }
-    end
-  end
-  if missing > 0 then return { missing } end
-  recordTtl(guard, tonumber(ttl))
-  for index = first, last do
-    local left = tonumber(redis.pcall('PTTL', keys[index])) or -1
-    if token ~= tokens then
-      redis.call('SET', keys[index], token, 'PX', string.format('%.0f', math.max(left, tonumber(ttl))))
-    elseif left < tonumber(ttl) and redis.pcall('PEXPIRE', keys[index], ttl) ~= 1 then
-      redis.call('SET', keys[index], token, 'PX', ttl)
-    end
-  end
-  return 0
-end
+${AUTO_MARKER_0}
+${CLOCK_1}
+${AUTO_GUARD_2}
+${GUARD_3}
+${INSPECT_KEY_5}
+${EXTEND_KEYS_12}
 local guard = openGuard(KEYS, ARGV)
 local refusal = checkGuard(guard)
 if refusal then return refusal end
 return withMarker(guard, extendKeys(guard, KEYS, 1, #KEYS, ARGV[1], ARGV[2]))`);
 
 export const GRANT_NEXT_WAITER = script(`
-local function clockMs(isOptional)
-  local time = (isOptional and redis.pcall or redis.call)('TIME')
-  if time.err then return 0 end
-  return time[1] * 1000 + math.floor(time[2] / 1000)
-end
-local function keyType(key)
-  local kind = redis.pcall('TYPE', key).ok
-  if kind then return kind end
-  local value = redis.pcall('GET', key)
-  return not value and 'none' or type(value) == 'string' and 'string' or 'unknown'
-end
-local function holds(key, token)
-  local value = redis.pcall('GETRANGE', key, '0', #token < 64 and '64' or #token)
-  return value == token or type(value) == 'table' and redis.pcall('GET', key) == token
-end
-local function describeKey(key, kind)
-  local VALUE_BYTES_MAX, LAST_BYTE = 1024, '1024'
-  local value = kind == 'string' and redis.pcall('GETRANGE', key, '0', LAST_BYTE)
-  if type(value) == 'table' then value = redis.call('GET', key) end
-  if value and #value > VALUE_BYTES_MAX then value = false end
-  return kind, value, tonumber(redis.pcall('PTTL', key)) or -2
-end
-local function readWaiter(waiters, id)
-  return string.match(redis.call('HGET', waiters, id) or '', '^(%x+)|(%d+)|(%d+)|(%d+)$')
-end
-local function removeWaiter(queue, waiters, id)
-  redis.call('ZREM', queue, id)
-  redis.call('HDEL', waiters, id)
-end
-local function firstLiveWaiter(queue, waiters, now)
-  while true do
-    local id = redis.call('ZRANGE', queue, 0, 0)[1]
-    if not id then return nil end
-    local token, aliveUntil = readWaiter(waiters, id)
-    if token and tonumber(aliveUntil) >= now then return id end
-    removeWaiter(queue, waiters, id)
-  end
-end
-local function handOver(resource, queue, waiters, id)
-  local token, _, life, round = readWaiter(waiters, id)
-  if not redis.pcall('SET', resource, token, 'PX', life).ok then return false end
-  redis.call('ZREM', queue, id)
-  redis.pcall('PUBLISH', 'redlock:{guard}:handed:' .. string.match(id, '^[^-]*'), id .. ' ' .. round)
-  return true
-end
+${CLOCK_1}
+${INSPECT_KEY_5}
+${QUEUE_8}
 local resource, queue, waiters = KEYS[1], KEYS[2], KEYS[3]
 if keyType(resource) ~= 'none' then return 1 end
 local head = firstLiveWaiter(queue, waiters, clockMs())
 return head and handOver(resource, queue, waiters, head) and 0 or 1`);
 
 export const HEAL = script(`
-local LONGEST_TTL_MIN = 60000
-local function parseMarker(text)
-  local marker = {}
-  marker.id, marker.revision, marker.cause, marker.lostAt, marker.restartedAt, marker.emptiedAt, marker.longestTtl,
-  marker.runId, marker.evicted, marker.formerId, marker.hasFences, marker.admission = string.match(
-    type(text) == 'string' and text or '', '^(%w+)|(%d+)|(%a+)|(%d+)|(%d+)|(%d+)|(%d+)|(%w*)|(%w*)|(%w*)|([01])|([%w,]*)')
-  return marker.id and marker
-end
-local function writeMarker(key, marker)
-  local text = string.format('%s|%.0f|%s|%.0f|%.0f|%.0f|%.0f|%s|%s|%s|%s|%s', marker.id, marker.revision + 1,
-    marker.cause, marker.lostAt, marker.restartedAt, marker.emptiedAt, marker.longestTtl, marker.runId, marker.evicted,
-    marker.formerId, marker.hasFences, marker.admission)
-  return text, redis.pcall('SET', key, text).err
-end
-local function clockMs(isOptional)
-  local time = (isOptional and redis.pcall or redis.call)('TIME')
-  if time.err then return 0 end
-  return time[1] * 1000 + math.floor(time[2] / 1000)
-end
-local function updateFacts(guard, marker, flags, claimed)
-  local function has(flag) return string.find(flags, flag, 1, true) end
-  local isChanged, cause = false, nil
-  local function update(name, section, label, isAlwaysRead, causeOfChange)
-    local stored, value = marker[name], nil
-    if not isAlwaysRead and (claimed[name] == '' or claimed[name] == stored) then return end
-    local isKnown = stored == '' and not isAlwaysRead and not has('r')
-    local info = not isKnown and not has('x') and not guard.lacksInfo and redis.pcall('INFO', section)
-    local _, at = string.find(type(info) == 'string' and info or '', label, 1, true)
-    if at then value = string.sub(string.match(info, '^%w*', at + 1), -8) end
-    if type(info) == 'table' then guard.lacksInfo = true end
-    if not value and (has('n') or stored == '') then value = claimed[name] end
-    if not value or value == '' or value == stored then return end
-    marker[name], isChanged = value, true
-    if name == 'evicted' and stored ~= '' and tonumber(value) < tonumber(stored) then causeOfChange = 'reset' end
-    if stored ~= '' and not (name == 'formerId' and value == '00000000') then cause = cause or causeOfChange end
-  end
-  update('runId', 'server', 'run_id:', has('r'), 'restarted')
-  update('evicted', 'stats', 'evicted_keys:', has('e'), 'evicted')
-  update('formerId', 'replication', 'master_replid2:', false, 'replica')
-  return isChanged, cause
-end
-local function checkMarker(guard)
-  local text = redis.pcall('GET', guard.autoKey) or ''
-  if type(text) == 'table' then
-    guard.report = { -2, '', 0, text.err, 0 }
-    return
-  end
-  local version = guard.args[5]
-  local isKnown = version ~= '' and string.sub(text, 1, #version) == version
-  if isKnown and guard.mode == 'auto' then return end
-  local claimed, flags, formerRunId, agoMs, nonce, ttl, clientNow = {}, nil, nil, nil, nil, nil, nil
-  flags, claimed.runId, claimed.evicted, claimed.formerId, formerRunId, agoMs, nonce, ttl, clientNow =
-    string.match(guard.args[6], '^(%a*)|(%w*)|(%w*)|(%w*)|(%w*)|(%d+)|(%w+)|(%d+)|(%d*)$')
-  ttl = tonumber(ttl)
-  local stored = parseMarker(text)
-  local marker = stored or parseMarker('0|0|missing|0|0|0|' .. LONGEST_TTL_MIN .. '||||0|')
-  local isChanged, cause = updateFacts(guard, marker, flags, claimed)
-  if not stored then cause = 'missing' end
-  local isEmptied = (cause or marker.cause) == 'missing' and formerRunId ~= '' and marker.runId ~= '' and formerRunId ~= marker.runId
-  if ttl > tonumber(marker.longestTtl) then marker.longestTtl, isChanged = ttl, true end
-  if isKnown and not (isChanged or isEmptied or guard.lacksInfo) then return end
-  local now = guard.now > 0 and guard.now or clockMs(true)
-  local isOwnClock = now > 0
-  if not isOwnClock then now = tonumber(clientNow) or guard.deadline end
-  if cause then marker.lostAt, marker.cause, marker.hasFences = now, cause, '0' end
-  if cause == 'restarted' or isEmptied then marker.restartedAt = marker.lostAt end
-  if isEmptied then marker.cause, marker.emptiedAt = 'emptied', math.min(math.max(1, now - agoMs), marker.lostAt) end
-  if cause or isEmptied then marker.id, marker.admission, isChanged = nonce .. now % 1000000, '', true end
-  for _, name in ipairs({ 'lostAt', 'restartedAt', 'emptiedAt' }) do
-    if isOwnClock and tonumber(marker[name]) > now then marker[name], isChanged = now, true end
-  end
-  local failure = nil
-  if isChanged then text, failure = writeMarker(guard.autoKey, marker) end
-  guard.report = { -2, text, now, failure or '', guard.lacksInfo and 1 or 0 }
-end
-local function withMarker(guard, reply)
-  if not guard.report then return reply end
-  guard.report[6] = reply
-  return guard.report
-end
-local function openGuard(keys, args)
-  local key, deadline = args[4] ~= 'off' and table.remove(keys), tonumber(args[3])
-  if args[4] == 'auto' or args[4] == 'recheck' then
-    local now = deadline > 0 and clockMs(true) or 0
-    return { fullKey = key, autoKey = table.remove(keys), deadline = deadline, now = now, mode = args[4], args = args }
-  end
-  return {
-    key = key, deadline = deadline, now = (key or deadline > 0) and clockMs(not key) or 0,
-    mode = args[4], clientRunId = args[5], clientMembership = args[6], clientTtl = args[7], durable = args[8],
-    runId = nil,
-  }
-end
-local function quarantineMs(ttl) return math.ceil(ttl * 1.01) + 2 end
-local function guardReply(guard, status, number, text) return { 0, status, number, text, guard.longestTtl or 0 } end
-local function guardKey(guard, name) return string.sub(guard.key, 1, -5) .. name end
-local function saveMarker(guard, call, longestTtl, wasDurable)
-  local marker = string.format('%s|%.0f|%s|%.0f|%s|%s', guard.runId, guard.untilMs, guard.membership,
-    longestTtl or guard.longestTtl, wasDurable or guard.wasDurable, guard.cause)
-  call = call or redis.call
-  call('SET', guard.key, marker)
-end
-local function readRunId(guard)
-  if guard.mode == 'connection' then return guard.clientRunId end
-  local info = redis.call('INFO', 'server')
-  if string.find(info, 'run_id:' .. guard.clientRunId .. '\\r', 1, true) then return guard.clientRunId end
-  guard.durable = '?'
-  return string.match(info, 'run_id:(%x+)')
-end
-local function checkGuard(guard, cannotGrant)
-  if guard.deadline > 0 and guard.now > guard.deadline then return { 0, 'stale', guard.now, '', 0 } end
-  if guard.autoKey then
-    local full = redis.pcall('GET', guard.fullKey)
-    if type(full) == 'string' and string.sub(full, -6) == '|drain' then return guardReply(guard, 'drained', 0, '') end
-    checkMarker(guard)
-  end
-  if not guard.key then return nil end
-  guard.runId, guard.untilMs, guard.membership, guard.longestTtl, guard.wasDurable, guard.cause =
-    string.match(redis.call('GET', guard.key) or '', '^(%x+)|(%d+)|(%x+)|(%d+)|([01])|(%a+)$')
-  local runId = cannotGrant and guard.runId == guard.clientRunId and guard.runId or readRunId(guard)
-  local known = tonumber(guard.clientTtl)
-  guard.untilMs, guard.longestTtl = tonumber(guard.untilMs or 0), tonumber(guard.longestTtl or 0)
-  if not guard.runId then
-    guard.runId, guard.membership, guard.longestTtl, guard.wasDurable, guard.cause =
-      runId, guard.clientMembership, known, '0', 'missing'
-    guard.untilMs = guard.now + quarantineMs(guard.longestTtl)
-    redis.call('DEL', guardKey(guard, 'fence'))
-    saveMarker(guard)
-  elseif guard.runId ~= runId then
-    if guard.wasDurable == '1' and guard.durable == '?' then return guardReply(guard, 'unverified', 0, '') end
-    guard.runId = runId
-    if guard.wasDurable ~= '1' or guard.durable ~= '1' then
-      guard.longestTtl, guard.wasDurable = math.max(guard.longestTtl, known), '0'
-      guard.cause = guard.cause == 'drain' and 'drained' or 'restarted'
-      guard.untilMs = guard.now + quarantineMs(guard.longestTtl)
-      redis.call('DEL', guardKey(guard, 'fence'))
-    end
-    saveMarker(guard)
-  end
-  if guard.membership ~= guard.clientMembership then return guardReply(guard, 'config', 0, guard.membership) end
-  if guard.cause == 'drain' then return guardReply(guard, 'drained', 0, '') end
-  if guard.now < guard.untilMs and known > guard.longestTtl then
-    guard.untilMs = guard.untilMs + quarantineMs(known) - quarantineMs(guard.longestTtl)
-    guard.longestTtl = known
-    saveMarker(guard)
-  end
-  if guard.untilMs > guard.now + quarantineMs(guard.longestTtl) then
-    guard.untilMs = guard.now + quarantineMs(guard.longestTtl)
-    saveMarker(guard)
-  end
-  if guard.now < guard.untilMs then return guardReply(guard, 'quarantined', guard.untilMs - guard.now, guard.cause) end
-  return nil
-end
-local function recordTtl(guard, ttl)
-  if not guard.key then return end
-  local verified = (guard.durable == '0' or guard.durable == '1') and guard.durable or guard.wasDurable
-  if ttl <= guard.longestTtl and verified == guard.wasDurable then return end
-  local must, longest = ttl > guard.longestTtl or verified == '0', math.max(guard.longestTtl, ttl)
-  saveMarker(guard, must and redis.call or redis.pcall, longest, verified)
-  guard.longestTtl, guard.wasDurable = longest, verified
-end
-local function keyType(key)
-  local kind = redis.pcall('TYPE', key).ok
-  if kind then return kind end
-  local value = redis.pcall('GET', key)
-  return not value and 'none' or type(value) == 'string' and 'string' or 'unknown'
-end
-local function holds(key, token)
-  local value = redis.pcall('GETRANGE', key, '0', #token < 64 and '64' or #token)
-  return value == token or type(value) == 'table' and redis.pcall('GET', key) == token
-end
-local function describeKey(key, kind)
-  local VALUE_BYTES_MAX, LAST_BYTE = 1024, '1024'
-  local value = kind == 'string' and redis.pcall('GETRANGE', key, '0', LAST_BYTE)
-  if type(value) == 'table' then value = redis.call('GET', key) end
-  if value and #value > VALUE_BYTES_MAX then value = false end
-  return kind, value, tonumber(redis.pcall('PTTL', key)) or -2
-end
-local function healKeys(guard, keys, first, last, token, ttl)
-  for index = first, last do
-    local kind = keyType(keys[index])
-    if kind ~= 'none' and (kind ~= 'string' or not holds(keys[index], token)) then
-      return { index - first + 1, describeKey(keys[index], kind) }
-    end
-  end
-  recordTtl(guard, tonumber(ttl))
-  for index = first, last do redis.call('SET', keys[index], token, 'PX', ttl, 'NX') end
-  return 0
-end
+${AUTO_MARKER_0}
+${CLOCK_1}
+${AUTO_GUARD_2}
+${GUARD_3}
+${INSPECT_KEY_5}
+${HEAL_KEYS_13}
 local guard = openGuard(KEYS, ARGV)
 local refusal = checkGuard(guard)
 if refusal then return refusal end
 return withMarker(guard, healKeys(guard, KEYS, 1, #KEYS, ARGV[1], ARGV[2]))`);
 
 export const RAISE_FENCE = script(`
-local FENCES_PER_MS, EPOCH_MS, AHEAD_MS = 4096, 1577836800000, 600000
-local RETENTION_MS = '604800000'
-local function readHighWater(key)
-  local high, floor = string.match(redis.call('GET', key) or '', '^(%d+)|(%d+)$')
-  if not high then return nil end
-  return tonumber(high), tonumber(floor)
-end
-local function writeHighWater(key, high, floor)
-  redis.call('SET', key, string.format('%.0f|%.0f', high, floor))
-end
-local function fenceAbove(counter, high, floor)
-  return 1 + (counter and math.max(tonumber(counter), floor) or high)
-end
-local function nextFence(keys, first, last, high, floor, proposed, limit, now)
-  if not high then return { 0, 'fence', 0, 'lost', 0 } end
-  local fence = tonumber(proposed)
-  for index = first, last do fence = math.max(fence, fenceAbove(redis.call('GET', keys[index]), high, floor)) end
-  local beyond = fence - tonumber(limit)
-  if beyond > 0 then return { 0, 'fence', AHEAD_MS + math.ceil(beyond / FENCES_PER_MS), 'client', 0 } end
-  local ahead = math.ceil(fence / FENCES_PER_MS) + EPOCH_MS - now
-  if now > 0 and ahead > AHEAD_MS then return { 0, 'fence', ahead, 'node', 0 } end
-  return fence
-end
-local function writeCounters(keys, first, last, fence)
-  local text = string.format('%.0f', fence)
-  for index = first, last do redis.call('SET', keys[index], text, 'PX', RETENTION_MS) end
-end
-local function keyType(key)
-  local kind = redis.pcall('TYPE', key).ok
-  if kind then return kind end
-  local value = redis.pcall('GET', key)
-  return not value and 'none' or type(value) == 'string' and 'string' or 'unknown'
-end
-local function holds(key, token)
-  local value = redis.pcall('GETRANGE', key, '0', #token < 64 and '64' or #token)
-  return value == token or type(value) == 'table' and redis.pcall('GET', key) == token
-end
-local function describeKey(key, kind)
-  local VALUE_BYTES_MAX, LAST_BYTE = 1024, '1024'
-  local value = kind == 'string' and redis.pcall('GETRANGE', key, '0', LAST_BYTE)
-  if type(value) == 'table' then value = redis.call('GET', key) end
-  if value and #value > VALUE_BYTES_MAX then value = false end
-  return kind, value, tonumber(redis.pcall('PTTL', key)) or -2
-end
+${FENCES_4}
+${INSPECT_KEY_5}
 local count = (#KEYS - 1) / 2
 local missing = 0
 for index = 1, count do
@@ -2325,166 +770,10 @@ local value = redis.pcall('GET', KEYS[1])
 return type(value) == 'string' and #value <= tonumber(ARGV[1]) and value`);
 
 export const READ_FENCE = script(`
-local LONGEST_TTL_MIN = 60000
-local function parseMarker(text)
-  local marker = {}
-  marker.id, marker.revision, marker.cause, marker.lostAt, marker.restartedAt, marker.emptiedAt, marker.longestTtl,
-  marker.runId, marker.evicted, marker.formerId, marker.hasFences, marker.admission = string.match(
-    type(text) == 'string' and text or '', '^(%w+)|(%d+)|(%a+)|(%d+)|(%d+)|(%d+)|(%d+)|(%w*)|(%w*)|(%w*)|([01])|([%w,]*)')
-  return marker.id and marker
-end
-local function writeMarker(key, marker)
-  local text = string.format('%s|%.0f|%s|%.0f|%.0f|%.0f|%.0f|%s|%s|%s|%s|%s', marker.id, marker.revision + 1,
-    marker.cause, marker.lostAt, marker.restartedAt, marker.emptiedAt, marker.longestTtl, marker.runId, marker.evicted,
-    marker.formerId, marker.hasFences, marker.admission)
-  return text, redis.pcall('SET', key, text).err
-end
-local function clockMs(isOptional)
-  local time = (isOptional and redis.pcall or redis.call)('TIME')
-  if time.err then return 0 end
-  return time[1] * 1000 + math.floor(time[2] / 1000)
-end
-local function updateFacts(guard, marker, flags, claimed)
-  local function has(flag) return string.find(flags, flag, 1, true) end
-  local isChanged, cause = false, nil
-  local function update(name, section, label, isAlwaysRead, causeOfChange)
-    local stored, value = marker[name], nil
-    if not isAlwaysRead and (claimed[name] == '' or claimed[name] == stored) then return end
-    local isKnown = stored == '' and not isAlwaysRead and not has('r')
-    local info = not isKnown and not has('x') and not guard.lacksInfo and redis.pcall('INFO', section)
-    local _, at = string.find(type(info) == 'string' and info or '', label, 1, true)
-    if at then value = string.sub(string.match(info, '^%w*', at + 1), -8) end
-    if type(info) == 'table' then guard.lacksInfo = true end
-    if not value and (has('n') or stored == '') then value = claimed[name] end
-    if not value or value == '' or value == stored then return end
-    marker[name], isChanged = value, true
-    if name == 'evicted' and stored ~= '' and tonumber(value) < tonumber(stored) then causeOfChange = 'reset' end
-    if stored ~= '' and not (name == 'formerId' and value == '00000000') then cause = cause or causeOfChange end
-  end
-  update('runId', 'server', 'run_id:', has('r'), 'restarted')
-  update('evicted', 'stats', 'evicted_keys:', has('e'), 'evicted')
-  update('formerId', 'replication', 'master_replid2:', false, 'replica')
-  return isChanged, cause
-end
-local function checkMarker(guard)
-  local text = redis.pcall('GET', guard.autoKey) or ''
-  if type(text) == 'table' then
-    guard.report = { -2, '', 0, text.err, 0 }
-    return
-  end
-  local version = guard.args[5]
-  local isKnown = version ~= '' and string.sub(text, 1, #version) == version
-  if isKnown and guard.mode == 'auto' then return end
-  local claimed, flags, formerRunId, agoMs, nonce, ttl, clientNow = {}, nil, nil, nil, nil, nil, nil
-  flags, claimed.runId, claimed.evicted, claimed.formerId, formerRunId, agoMs, nonce, ttl, clientNow =
-    string.match(guard.args[6], '^(%a*)|(%w*)|(%w*)|(%w*)|(%w*)|(%d+)|(%w+)|(%d+)|(%d*)$')
-  ttl = tonumber(ttl)
-  local stored = parseMarker(text)
-  local marker = stored or parseMarker('0|0|missing|0|0|0|' .. LONGEST_TTL_MIN .. '||||0|')
-  local isChanged, cause = updateFacts(guard, marker, flags, claimed)
-  if not stored then cause = 'missing' end
-  local isEmptied = (cause or marker.cause) == 'missing' and formerRunId ~= '' and marker.runId ~= '' and formerRunId ~= marker.runId
-  if ttl > tonumber(marker.longestTtl) then marker.longestTtl, isChanged = ttl, true end
-  if isKnown and not (isChanged or isEmptied or guard.lacksInfo) then return end
-  local now = guard.now > 0 and guard.now or clockMs(true)
-  local isOwnClock = now > 0
-  if not isOwnClock then now = tonumber(clientNow) or guard.deadline end
-  if cause then marker.lostAt, marker.cause, marker.hasFences = now, cause, '0' end
-  if cause == 'restarted' or isEmptied then marker.restartedAt = marker.lostAt end
-  if isEmptied then marker.cause, marker.emptiedAt = 'emptied', math.min(math.max(1, now - agoMs), marker.lostAt) end
-  if cause or isEmptied then marker.id, marker.admission, isChanged = nonce .. now % 1000000, '', true end
-  for _, name in ipairs({ 'lostAt', 'restartedAt', 'emptiedAt' }) do
-    if isOwnClock and tonumber(marker[name]) > now then marker[name], isChanged = now, true end
-  end
-  local failure = nil
-  if isChanged then text, failure = writeMarker(guard.autoKey, marker) end
-  guard.report = { -2, text, now, failure or '', guard.lacksInfo and 1 or 0 }
-end
-local function withMarker(guard, reply)
-  if not guard.report then return reply end
-  guard.report[6] = reply
-  return guard.report
-end
-local function openGuard(keys, args)
-  local key, deadline = args[4] ~= 'off' and table.remove(keys), tonumber(args[3])
-  if args[4] == 'auto' or args[4] == 'recheck' then
-    local now = deadline > 0 and clockMs(true) or 0
-    return { fullKey = key, autoKey = table.remove(keys), deadline = deadline, now = now, mode = args[4], args = args }
-  end
-  return {
-    key = key, deadline = deadline, now = (key or deadline > 0) and clockMs(not key) or 0,
-    mode = args[4], clientRunId = args[5], clientMembership = args[6], clientTtl = args[7], durable = args[8],
-    runId = nil,
-  }
-end
-local function quarantineMs(ttl) return math.ceil(ttl * 1.01) + 2 end
-local function guardReply(guard, status, number, text) return { 0, status, number, text, guard.longestTtl or 0 } end
-local function guardKey(guard, name) return string.sub(guard.key, 1, -5) .. name end
-local function saveMarker(guard, call, longestTtl, wasDurable)
-  local marker = string.format('%s|%.0f|%s|%.0f|%s|%s', guard.runId, guard.untilMs, guard.membership,
-    longestTtl or guard.longestTtl, wasDurable or guard.wasDurable, guard.cause)
-  call = call or redis.call
-  call('SET', guard.key, marker)
-end
-local function readRunId(guard)
-  if guard.mode == 'connection' then return guard.clientRunId end
-  local info = redis.call('INFO', 'server')
-  if string.find(info, 'run_id:' .. guard.clientRunId .. '\\r', 1, true) then return guard.clientRunId end
-  guard.durable = '?'
-  return string.match(info, 'run_id:(%x+)')
-end
-local function checkGuard(guard, cannotGrant)
-  if guard.deadline > 0 and guard.now > guard.deadline then return { 0, 'stale', guard.now, '', 0 } end
-  if guard.autoKey then
-    local full = redis.pcall('GET', guard.fullKey)
-    if type(full) == 'string' and string.sub(full, -6) == '|drain' then return guardReply(guard, 'drained', 0, '') end
-    checkMarker(guard)
-  end
-  if not guard.key then return nil end
-  guard.runId, guard.untilMs, guard.membership, guard.longestTtl, guard.wasDurable, guard.cause =
-    string.match(redis.call('GET', guard.key) or '', '^(%x+)|(%d+)|(%x+)|(%d+)|([01])|(%a+)$')
-  local runId = cannotGrant and guard.runId == guard.clientRunId and guard.runId or readRunId(guard)
-  local known = tonumber(guard.clientTtl)
-  guard.untilMs, guard.longestTtl = tonumber(guard.untilMs or 0), tonumber(guard.longestTtl or 0)
-  if not guard.runId then
-    guard.runId, guard.membership, guard.longestTtl, guard.wasDurable, guard.cause =
-      runId, guard.clientMembership, known, '0', 'missing'
-    guard.untilMs = guard.now + quarantineMs(guard.longestTtl)
-    redis.call('DEL', guardKey(guard, 'fence'))
-    saveMarker(guard)
-  elseif guard.runId ~= runId then
-    if guard.wasDurable == '1' and guard.durable == '?' then return guardReply(guard, 'unverified', 0, '') end
-    guard.runId = runId
-    if guard.wasDurable ~= '1' or guard.durable ~= '1' then
-      guard.longestTtl, guard.wasDurable = math.max(guard.longestTtl, known), '0'
-      guard.cause = guard.cause == 'drain' and 'drained' or 'restarted'
-      guard.untilMs = guard.now + quarantineMs(guard.longestTtl)
-      redis.call('DEL', guardKey(guard, 'fence'))
-    end
-    saveMarker(guard)
-  end
-  if guard.membership ~= guard.clientMembership then return guardReply(guard, 'config', 0, guard.membership) end
-  if guard.cause == 'drain' then return guardReply(guard, 'drained', 0, '') end
-  if guard.now < guard.untilMs and known > guard.longestTtl then
-    guard.untilMs = guard.untilMs + quarantineMs(known) - quarantineMs(guard.longestTtl)
-    guard.longestTtl = known
-    saveMarker(guard)
-  end
-  if guard.untilMs > guard.now + quarantineMs(guard.longestTtl) then
-    guard.untilMs = guard.now + quarantineMs(guard.longestTtl)
-    saveMarker(guard)
-  end
-  if guard.now < guard.untilMs then return guardReply(guard, 'quarantined', guard.untilMs - guard.now, guard.cause) end
-  return nil
-end
-local function recordTtl(guard, ttl)
-  if not guard.key then return end
-  local verified = (guard.durable == '0' or guard.durable == '1') and guard.durable or guard.wasDurable
-  if ttl <= guard.longestTtl and verified == guard.wasDurable then return end
-  local must, longest = ttl > guard.longestTtl or verified == '0', math.max(guard.longestTtl, ttl)
-  saveMarker(guard, must and redis.call or redis.pcall, longest, verified)
-  guard.longestTtl, guard.wasDurable = longest, verified
-end
+${AUTO_MARKER_0}
+${CLOCK_1}
+${AUTO_GUARD_2}
+${GUARD_3}
 local guard = openGuard(KEYS, ARGV)
 local refusal = checkGuard(guard)
 if refusal then return refusal end
@@ -2492,51 +781,9 @@ local high = string.match(redis.call('GET', KEYS[1]) or '', '^(%d+)|%d+$')
 return withMarker(guard, high and tonumber(high) or -1)`);
 
 export const RELEASE_QUEUED = script(`
-local function clockMs(isOptional)
-  local time = (isOptional and redis.pcall or redis.call)('TIME')
-  if time.err then return 0 end
-  return time[1] * 1000 + math.floor(time[2] / 1000)
-end
-local function keyType(key)
-  local kind = redis.pcall('TYPE', key).ok
-  if kind then return kind end
-  local value = redis.pcall('GET', key)
-  return not value and 'none' or type(value) == 'string' and 'string' or 'unknown'
-end
-local function holds(key, token)
-  local value = redis.pcall('GETRANGE', key, '0', #token < 64 and '64' or #token)
-  return value == token or type(value) == 'table' and redis.pcall('GET', key) == token
-end
-local function describeKey(key, kind)
-  local VALUE_BYTES_MAX, LAST_BYTE = 1024, '1024'
-  local value = kind == 'string' and redis.pcall('GETRANGE', key, '0', LAST_BYTE)
-  if type(value) == 'table' then value = redis.call('GET', key) end
-  if value and #value > VALUE_BYTES_MAX then value = false end
-  return kind, value, tonumber(redis.pcall('PTTL', key)) or -2
-end
-local function readWaiter(waiters, id)
-  return string.match(redis.call('HGET', waiters, id) or '', '^(%x+)|(%d+)|(%d+)|(%d+)$')
-end
-local function removeWaiter(queue, waiters, id)
-  redis.call('ZREM', queue, id)
-  redis.call('HDEL', waiters, id)
-end
-local function firstLiveWaiter(queue, waiters, now)
-  while true do
-    local id = redis.call('ZRANGE', queue, 0, 0)[1]
-    if not id then return nil end
-    local token, aliveUntil = readWaiter(waiters, id)
-    if token and tonumber(aliveUntil) >= now then return id end
-    removeWaiter(queue, waiters, id)
-  end
-end
-local function handOver(resource, queue, waiters, id)
-  local token, _, life, round = readWaiter(waiters, id)
-  if not redis.pcall('SET', resource, token, 'PX', life).ok then return false end
-  redis.call('ZREM', queue, id)
-  redis.pcall('PUBLISH', 'redlock:{guard}:handed:' .. string.match(id, '^[^-]*'), id .. ' ' .. round)
-  return true
-end
+${CLOCK_1}
+${INSPECT_KEY_5}
+${QUEUE_8}
 local resource, queue, waiters = KEYS[1], KEYS[2], KEYS[3]
 local own, _, _, last = readWaiter(waiters, ARGV[2])
 if last and tonumber(last) > tonumber(ARGV[3]) then own = nil else removeWaiter(queue, waiters, ARGV[2]) end
@@ -2551,229 +798,16 @@ export const RELEASE = script(`
 if #KEYS == 1 and redis.pcall('GETRANGE', KEYS[1], '0', '64') == ARGV[1] and redis.pcall('DEL', KEYS[1]) == 1 then
   return 0
 end
-local function keyType(key)
-  local kind = redis.pcall('TYPE', key).ok
-  if kind then return kind end
-  local value = redis.pcall('GET', key)
-  return not value and 'none' or type(value) == 'string' and 'string' or 'unknown'
-end
-local function holds(key, token)
-  local value = redis.pcall('GETRANGE', key, '0', #token < 64 and '64' or #token)
-  return value == token or type(value) == 'table' and redis.pcall('GET', key) == token
-end
-local function describeKey(key, kind)
-  local VALUE_BYTES_MAX, LAST_BYTE = 1024, '1024'
-  local value = kind == 'string' and redis.pcall('GETRANGE', key, '0', LAST_BYTE)
-  if type(value) == 'table' then value = redis.call('GET', key) end
-  if value and #value > VALUE_BYTES_MAX then value = false end
-  return kind, value, tonumber(redis.pcall('PTTL', key)) or -2
-end
-local function releaseKeys(keys, first, last, token)
-  local gone, other = 0, nil
-  for index = first, last do
-    if holds(keys[index], token) then
-      redis.call('DEL', keys[index])
-    else
-      local kind = keyType(keys[index])
-      if kind == 'none' then
-        gone = 1
-      elseif not other then
-        other = { index - first + 1, describeKey(keys[index], kind) }
-      end
-    end
-  end
-  return other or gone
-end
+${INSPECT_KEY_5}
+${RELEASE_KEYS_14}
 return releaseKeys(KEYS, 1, #KEYS, ARGV[1])`);
 
 export const RESTORE_FENCE = script(`
-local FENCES_PER_MS, EPOCH_MS, AHEAD_MS = 4096, 1577836800000, 600000
-local RETENTION_MS = '604800000'
-local function readHighWater(key)
-  local high, floor = string.match(redis.call('GET', key) or '', '^(%d+)|(%d+)$')
-  if not high then return nil end
-  return tonumber(high), tonumber(floor)
-end
-local function writeHighWater(key, high, floor)
-  redis.call('SET', key, string.format('%.0f|%.0f', high, floor))
-end
-local function fenceAbove(counter, high, floor)
-  return 1 + (counter and math.max(tonumber(counter), floor) or high)
-end
-local function nextFence(keys, first, last, high, floor, proposed, limit, now)
-  if not high then return { 0, 'fence', 0, 'lost', 0 } end
-  local fence = tonumber(proposed)
-  for index = first, last do fence = math.max(fence, fenceAbove(redis.call('GET', keys[index]), high, floor)) end
-  local beyond = fence - tonumber(limit)
-  if beyond > 0 then return { 0, 'fence', AHEAD_MS + math.ceil(beyond / FENCES_PER_MS), 'client', 0 } end
-  local ahead = math.ceil(fence / FENCES_PER_MS) + EPOCH_MS - now
-  if now > 0 and ahead > AHEAD_MS then return { 0, 'fence', ahead, 'node', 0 } end
-  return fence
-end
-local function writeCounters(keys, first, last, fence)
-  local text = string.format('%.0f', fence)
-  for index = first, last do redis.call('SET', keys[index], text, 'PX', RETENTION_MS) end
-end
-local LONGEST_TTL_MIN = 60000
-local function parseMarker(text)
-  local marker = {}
-  marker.id, marker.revision, marker.cause, marker.lostAt, marker.restartedAt, marker.emptiedAt, marker.longestTtl,
-  marker.runId, marker.evicted, marker.formerId, marker.hasFences, marker.admission = string.match(
-    type(text) == 'string' and text or '', '^(%w+)|(%d+)|(%a+)|(%d+)|(%d+)|(%d+)|(%d+)|(%w*)|(%w*)|(%w*)|([01])|([%w,]*)')
-  return marker.id and marker
-end
-local function writeMarker(key, marker)
-  local text = string.format('%s|%.0f|%s|%.0f|%.0f|%.0f|%.0f|%s|%s|%s|%s|%s', marker.id, marker.revision + 1,
-    marker.cause, marker.lostAt, marker.restartedAt, marker.emptiedAt, marker.longestTtl, marker.runId, marker.evicted,
-    marker.formerId, marker.hasFences, marker.admission)
-  return text, redis.pcall('SET', key, text).err
-end
-local function clockMs(isOptional)
-  local time = (isOptional and redis.pcall or redis.call)('TIME')
-  if time.err then return 0 end
-  return time[1] * 1000 + math.floor(time[2] / 1000)
-end
-local function updateFacts(guard, marker, flags, claimed)
-  local function has(flag) return string.find(flags, flag, 1, true) end
-  local isChanged, cause = false, nil
-  local function update(name, section, label, isAlwaysRead, causeOfChange)
-    local stored, value = marker[name], nil
-    if not isAlwaysRead and (claimed[name] == '' or claimed[name] == stored) then return end
-    local isKnown = stored == '' and not isAlwaysRead and not has('r')
-    local info = not isKnown and not has('x') and not guard.lacksInfo and redis.pcall('INFO', section)
-    local _, at = string.find(type(info) == 'string' and info or '', label, 1, true)
-    if at then value = string.sub(string.match(info, '^%w*', at + 1), -8) end
-    if type(info) == 'table' then guard.lacksInfo = true end
-    if not value and (has('n') or stored == '') then value = claimed[name] end
-    if not value or value == '' or value == stored then return end
-    marker[name], isChanged = value, true
-    if name == 'evicted' and stored ~= '' and tonumber(value) < tonumber(stored) then causeOfChange = 'reset' end
-    if stored ~= '' and not (name == 'formerId' and value == '00000000') then cause = cause or causeOfChange end
-  end
-  update('runId', 'server', 'run_id:', has('r'), 'restarted')
-  update('evicted', 'stats', 'evicted_keys:', has('e'), 'evicted')
-  update('formerId', 'replication', 'master_replid2:', false, 'replica')
-  return isChanged, cause
-end
-local function checkMarker(guard)
-  local text = redis.pcall('GET', guard.autoKey) or ''
-  if type(text) == 'table' then
-    guard.report = { -2, '', 0, text.err, 0 }
-    return
-  end
-  local version = guard.args[5]
-  local isKnown = version ~= '' and string.sub(text, 1, #version) == version
-  if isKnown and guard.mode == 'auto' then return end
-  local claimed, flags, formerRunId, agoMs, nonce, ttl, clientNow = {}, nil, nil, nil, nil, nil, nil
-  flags, claimed.runId, claimed.evicted, claimed.formerId, formerRunId, agoMs, nonce, ttl, clientNow =
-    string.match(guard.args[6], '^(%a*)|(%w*)|(%w*)|(%w*)|(%w*)|(%d+)|(%w+)|(%d+)|(%d*)$')
-  ttl = tonumber(ttl)
-  local stored = parseMarker(text)
-  local marker = stored or parseMarker('0|0|missing|0|0|0|' .. LONGEST_TTL_MIN .. '||||0|')
-  local isChanged, cause = updateFacts(guard, marker, flags, claimed)
-  if not stored then cause = 'missing' end
-  local isEmptied = (cause or marker.cause) == 'missing' and formerRunId ~= '' and marker.runId ~= '' and formerRunId ~= marker.runId
-  if ttl > tonumber(marker.longestTtl) then marker.longestTtl, isChanged = ttl, true end
-  if isKnown and not (isChanged or isEmptied or guard.lacksInfo) then return end
-  local now = guard.now > 0 and guard.now or clockMs(true)
-  local isOwnClock = now > 0
-  if not isOwnClock then now = tonumber(clientNow) or guard.deadline end
-  if cause then marker.lostAt, marker.cause, marker.hasFences = now, cause, '0' end
-  if cause == 'restarted' or isEmptied then marker.restartedAt = marker.lostAt end
-  if isEmptied then marker.cause, marker.emptiedAt = 'emptied', math.min(math.max(1, now - agoMs), marker.lostAt) end
-  if cause or isEmptied then marker.id, marker.admission, isChanged = nonce .. now % 1000000, '', true end
-  for _, name in ipairs({ 'lostAt', 'restartedAt', 'emptiedAt' }) do
-    if isOwnClock and tonumber(marker[name]) > now then marker[name], isChanged = now, true end
-  end
-  local failure = nil
-  if isChanged then text, failure = writeMarker(guard.autoKey, marker) end
-  guard.report = { -2, text, now, failure or '', guard.lacksInfo and 1 or 0 }
-end
-local function withMarker(guard, reply)
-  if not guard.report then return reply end
-  guard.report[6] = reply
-  return guard.report
-end
-local function openGuard(keys, args)
-  local key, deadline = args[4] ~= 'off' and table.remove(keys), tonumber(args[3])
-  if args[4] == 'auto' or args[4] == 'recheck' then
-    local now = deadline > 0 and clockMs(true) or 0
-    return { fullKey = key, autoKey = table.remove(keys), deadline = deadline, now = now, mode = args[4], args = args }
-  end
-  return {
-    key = key, deadline = deadline, now = (key or deadline > 0) and clockMs(not key) or 0,
-    mode = args[4], clientRunId = args[5], clientMembership = args[6], clientTtl = args[7], durable = args[8],
-    runId = nil,
-  }
-end
-local function quarantineMs(ttl) return math.ceil(ttl * 1.01) + 2 end
-local function guardReply(guard, status, number, text) return { 0, status, number, text, guard.longestTtl or 0 } end
-local function guardKey(guard, name) return string.sub(guard.key, 1, -5) .. name end
-local function saveMarker(guard, call, longestTtl, wasDurable)
-  local marker = string.format('%s|%.0f|%s|%.0f|%s|%s', guard.runId, guard.untilMs, guard.membership,
-    longestTtl or guard.longestTtl, wasDurable or guard.wasDurable, guard.cause)
-  call = call or redis.call
-  call('SET', guard.key, marker)
-end
-local function readRunId(guard)
-  if guard.mode == 'connection' then return guard.clientRunId end
-  local info = redis.call('INFO', 'server')
-  if string.find(info, 'run_id:' .. guard.clientRunId .. '\\r', 1, true) then return guard.clientRunId end
-  guard.durable = '?'
-  return string.match(info, 'run_id:(%x+)')
-end
-local function checkGuard(guard, cannotGrant)
-  if guard.deadline > 0 and guard.now > guard.deadline then return { 0, 'stale', guard.now, '', 0 } end
-  if guard.autoKey then
-    local full = redis.pcall('GET', guard.fullKey)
-    if type(full) == 'string' and string.sub(full, -6) == '|drain' then return guardReply(guard, 'drained', 0, '') end
-    checkMarker(guard)
-  end
-  if not guard.key then return nil end
-  guard.runId, guard.untilMs, guard.membership, guard.longestTtl, guard.wasDurable, guard.cause =
-    string.match(redis.call('GET', guard.key) or '', '^(%x+)|(%d+)|(%x+)|(%d+)|([01])|(%a+)$')
-  local runId = cannotGrant and guard.runId == guard.clientRunId and guard.runId or readRunId(guard)
-  local known = tonumber(guard.clientTtl)
-  guard.untilMs, guard.longestTtl = tonumber(guard.untilMs or 0), tonumber(guard.longestTtl or 0)
-  if not guard.runId then
-    guard.runId, guard.membership, guard.longestTtl, guard.wasDurable, guard.cause =
-      runId, guard.clientMembership, known, '0', 'missing'
-    guard.untilMs = guard.now + quarantineMs(guard.longestTtl)
-    redis.call('DEL', guardKey(guard, 'fence'))
-    saveMarker(guard)
-  elseif guard.runId ~= runId then
-    if guard.wasDurable == '1' and guard.durable == '?' then return guardReply(guard, 'unverified', 0, '') end
-    guard.runId = runId
-    if guard.wasDurable ~= '1' or guard.durable ~= '1' then
-      guard.longestTtl, guard.wasDurable = math.max(guard.longestTtl, known), '0'
-      guard.cause = guard.cause == 'drain' and 'drained' or 'restarted'
-      guard.untilMs = guard.now + quarantineMs(guard.longestTtl)
-      redis.call('DEL', guardKey(guard, 'fence'))
-    end
-    saveMarker(guard)
-  end
-  if guard.membership ~= guard.clientMembership then return guardReply(guard, 'config', 0, guard.membership) end
-  if guard.cause == 'drain' then return guardReply(guard, 'drained', 0, '') end
-  if guard.now < guard.untilMs and known > guard.longestTtl then
-    guard.untilMs = guard.untilMs + quarantineMs(known) - quarantineMs(guard.longestTtl)
-    guard.longestTtl = known
-    saveMarker(guard)
-  end
-  if guard.untilMs > guard.now + quarantineMs(guard.longestTtl) then
-    guard.untilMs = guard.now + quarantineMs(guard.longestTtl)
-    saveMarker(guard)
-  end
-  if guard.now < guard.untilMs then return guardReply(guard, 'quarantined', guard.untilMs - guard.now, guard.cause) end
-  return nil
-end
-local function recordTtl(guard, ttl)
-  if not guard.key then return end
-  local verified = (guard.durable == '0' or guard.durable == '1') and guard.durable or guard.wasDurable
-  if ttl <= guard.longestTtl and verified == guard.wasDurable then return end
-  local must, longest = ttl > guard.longestTtl or verified == '0', math.max(guard.longestTtl, ttl)
-  saveMarker(guard, must and redis.call or redis.pcall, longest, verified)
-  guard.longestTtl, guard.wasDurable = longest, verified
-end
+${FENCES_4}
+${AUTO_MARKER_0}
+${CLOCK_1}
+${AUTO_GUARD_2}
+${GUARD_3}
 local guard = openGuard(KEYS, ARGV)
 local refusal = checkGuard(guard)
 if refusal then return refusal end
@@ -2787,166 +821,10 @@ end
 return withMarker(guard, 0)`);
 
 export const UNDRAIN = script(`
-local LONGEST_TTL_MIN = 60000
-local function parseMarker(text)
-  local marker = {}
-  marker.id, marker.revision, marker.cause, marker.lostAt, marker.restartedAt, marker.emptiedAt, marker.longestTtl,
-  marker.runId, marker.evicted, marker.formerId, marker.hasFences, marker.admission = string.match(
-    type(text) == 'string' and text or '', '^(%w+)|(%d+)|(%a+)|(%d+)|(%d+)|(%d+)|(%d+)|(%w*)|(%w*)|(%w*)|([01])|([%w,]*)')
-  return marker.id and marker
-end
-local function writeMarker(key, marker)
-  local text = string.format('%s|%.0f|%s|%.0f|%.0f|%.0f|%.0f|%s|%s|%s|%s|%s', marker.id, marker.revision + 1,
-    marker.cause, marker.lostAt, marker.restartedAt, marker.emptiedAt, marker.longestTtl, marker.runId, marker.evicted,
-    marker.formerId, marker.hasFences, marker.admission)
-  return text, redis.pcall('SET', key, text).err
-end
-local function clockMs(isOptional)
-  local time = (isOptional and redis.pcall or redis.call)('TIME')
-  if time.err then return 0 end
-  return time[1] * 1000 + math.floor(time[2] / 1000)
-end
-local function updateFacts(guard, marker, flags, claimed)
-  local function has(flag) return string.find(flags, flag, 1, true) end
-  local isChanged, cause = false, nil
-  local function update(name, section, label, isAlwaysRead, causeOfChange)
-    local stored, value = marker[name], nil
-    if not isAlwaysRead and (claimed[name] == '' or claimed[name] == stored) then return end
-    local isKnown = stored == '' and not isAlwaysRead and not has('r')
-    local info = not isKnown and not has('x') and not guard.lacksInfo and redis.pcall('INFO', section)
-    local _, at = string.find(type(info) == 'string' and info or '', label, 1, true)
-    if at then value = string.sub(string.match(info, '^%w*', at + 1), -8) end
-    if type(info) == 'table' then guard.lacksInfo = true end
-    if not value and (has('n') or stored == '') then value = claimed[name] end
-    if not value or value == '' or value == stored then return end
-    marker[name], isChanged = value, true
-    if name == 'evicted' and stored ~= '' and tonumber(value) < tonumber(stored) then causeOfChange = 'reset' end
-    if stored ~= '' and not (name == 'formerId' and value == '00000000') then cause = cause or causeOfChange end
-  end
-  update('runId', 'server', 'run_id:', has('r'), 'restarted')
-  update('evicted', 'stats', 'evicted_keys:', has('e'), 'evicted')
-  update('formerId', 'replication', 'master_replid2:', false, 'replica')
-  return isChanged, cause
-end
-local function checkMarker(guard)
-  local text = redis.pcall('GET', guard.autoKey) or ''
-  if type(text) == 'table' then
-    guard.report = { -2, '', 0, text.err, 0 }
-    return
-  end
-  local version = guard.args[5]
-  local isKnown = version ~= '' and string.sub(text, 1, #version) == version
-  if isKnown and guard.mode == 'auto' then return end
-  local claimed, flags, formerRunId, agoMs, nonce, ttl, clientNow = {}, nil, nil, nil, nil, nil, nil
-  flags, claimed.runId, claimed.evicted, claimed.formerId, formerRunId, agoMs, nonce, ttl, clientNow =
-    string.match(guard.args[6], '^(%a*)|(%w*)|(%w*)|(%w*)|(%w*)|(%d+)|(%w+)|(%d+)|(%d*)$')
-  ttl = tonumber(ttl)
-  local stored = parseMarker(text)
-  local marker = stored or parseMarker('0|0|missing|0|0|0|' .. LONGEST_TTL_MIN .. '||||0|')
-  local isChanged, cause = updateFacts(guard, marker, flags, claimed)
-  if not stored then cause = 'missing' end
-  local isEmptied = (cause or marker.cause) == 'missing' and formerRunId ~= '' and marker.runId ~= '' and formerRunId ~= marker.runId
-  if ttl > tonumber(marker.longestTtl) then marker.longestTtl, isChanged = ttl, true end
-  if isKnown and not (isChanged or isEmptied or guard.lacksInfo) then return end
-  local now = guard.now > 0 and guard.now or clockMs(true)
-  local isOwnClock = now > 0
-  if not isOwnClock then now = tonumber(clientNow) or guard.deadline end
-  if cause then marker.lostAt, marker.cause, marker.hasFences = now, cause, '0' end
-  if cause == 'restarted' or isEmptied then marker.restartedAt = marker.lostAt end
-  if isEmptied then marker.cause, marker.emptiedAt = 'emptied', math.min(math.max(1, now - agoMs), marker.lostAt) end
-  if cause or isEmptied then marker.id, marker.admission, isChanged = nonce .. now % 1000000, '', true end
-  for _, name in ipairs({ 'lostAt', 'restartedAt', 'emptiedAt' }) do
-    if isOwnClock and tonumber(marker[name]) > now then marker[name], isChanged = now, true end
-  end
-  local failure = nil
-  if isChanged then text, failure = writeMarker(guard.autoKey, marker) end
-  guard.report = { -2, text, now, failure or '', guard.lacksInfo and 1 or 0 }
-end
-local function withMarker(guard, reply)
-  if not guard.report then return reply end
-  guard.report[6] = reply
-  return guard.report
-end
-local function openGuard(keys, args)
-  local key, deadline = args[4] ~= 'off' and table.remove(keys), tonumber(args[3])
-  if args[4] == 'auto' or args[4] == 'recheck' then
-    local now = deadline > 0 and clockMs(true) or 0
-    return { fullKey = key, autoKey = table.remove(keys), deadline = deadline, now = now, mode = args[4], args = args }
-  end
-  return {
-    key = key, deadline = deadline, now = (key or deadline > 0) and clockMs(not key) or 0,
-    mode = args[4], clientRunId = args[5], clientMembership = args[6], clientTtl = args[7], durable = args[8],
-    runId = nil,
-  }
-end
-local function quarantineMs(ttl) return math.ceil(ttl * 1.01) + 2 end
-local function guardReply(guard, status, number, text) return { 0, status, number, text, guard.longestTtl or 0 } end
-local function guardKey(guard, name) return string.sub(guard.key, 1, -5) .. name end
-local function saveMarker(guard, call, longestTtl, wasDurable)
-  local marker = string.format('%s|%.0f|%s|%.0f|%s|%s', guard.runId, guard.untilMs, guard.membership,
-    longestTtl or guard.longestTtl, wasDurable or guard.wasDurable, guard.cause)
-  call = call or redis.call
-  call('SET', guard.key, marker)
-end
-local function readRunId(guard)
-  if guard.mode == 'connection' then return guard.clientRunId end
-  local info = redis.call('INFO', 'server')
-  if string.find(info, 'run_id:' .. guard.clientRunId .. '\\r', 1, true) then return guard.clientRunId end
-  guard.durable = '?'
-  return string.match(info, 'run_id:(%x+)')
-end
-local function checkGuard(guard, cannotGrant)
-  if guard.deadline > 0 and guard.now > guard.deadline then return { 0, 'stale', guard.now, '', 0 } end
-  if guard.autoKey then
-    local full = redis.pcall('GET', guard.fullKey)
-    if type(full) == 'string' and string.sub(full, -6) == '|drain' then return guardReply(guard, 'drained', 0, '') end
-    checkMarker(guard)
-  end
-  if not guard.key then return nil end
-  guard.runId, guard.untilMs, guard.membership, guard.longestTtl, guard.wasDurable, guard.cause =
-    string.match(redis.call('GET', guard.key) or '', '^(%x+)|(%d+)|(%x+)|(%d+)|([01])|(%a+)$')
-  local runId = cannotGrant and guard.runId == guard.clientRunId and guard.runId or readRunId(guard)
-  local known = tonumber(guard.clientTtl)
-  guard.untilMs, guard.longestTtl = tonumber(guard.untilMs or 0), tonumber(guard.longestTtl or 0)
-  if not guard.runId then
-    guard.runId, guard.membership, guard.longestTtl, guard.wasDurable, guard.cause =
-      runId, guard.clientMembership, known, '0', 'missing'
-    guard.untilMs = guard.now + quarantineMs(guard.longestTtl)
-    redis.call('DEL', guardKey(guard, 'fence'))
-    saveMarker(guard)
-  elseif guard.runId ~= runId then
-    if guard.wasDurable == '1' and guard.durable == '?' then return guardReply(guard, 'unverified', 0, '') end
-    guard.runId = runId
-    if guard.wasDurable ~= '1' or guard.durable ~= '1' then
-      guard.longestTtl, guard.wasDurable = math.max(guard.longestTtl, known), '0'
-      guard.cause = guard.cause == 'drain' and 'drained' or 'restarted'
-      guard.untilMs = guard.now + quarantineMs(guard.longestTtl)
-      redis.call('DEL', guardKey(guard, 'fence'))
-    end
-    saveMarker(guard)
-  end
-  if guard.membership ~= guard.clientMembership then return guardReply(guard, 'config', 0, guard.membership) end
-  if guard.cause == 'drain' then return guardReply(guard, 'drained', 0, '') end
-  if guard.now < guard.untilMs and known > guard.longestTtl then
-    guard.untilMs = guard.untilMs + quarantineMs(known) - quarantineMs(guard.longestTtl)
-    guard.longestTtl = known
-    saveMarker(guard)
-  end
-  if guard.untilMs > guard.now + quarantineMs(guard.longestTtl) then
-    guard.untilMs = guard.now + quarantineMs(guard.longestTtl)
-    saveMarker(guard)
-  end
-  if guard.now < guard.untilMs then return guardReply(guard, 'quarantined', guard.untilMs - guard.now, guard.cause) end
-  return nil
-end
-local function recordTtl(guard, ttl)
-  if not guard.key then return end
-  local verified = (guard.durable == '0' or guard.durable == '1') and guard.durable or guard.wasDurable
-  if ttl <= guard.longestTtl and verified == guard.wasDurable then return end
-  local must, longest = ttl > guard.longestTtl or verified == '0', math.max(guard.longestTtl, ttl)
-  saveMarker(guard, must and redis.call or redis.pcall, longest, verified)
-  guard.longestTtl, guard.wasDurable = longest, verified
-end
+${AUTO_MARKER_0}
+${CLOCK_1}
+${AUTO_GUARD_2}
+${GUARD_3}
 local guard = openGuard(KEYS, ARGV)
 local refusal = checkGuard(guard)
 if not refusal then return guardReply(guard, 'admitted', 0, '') end
@@ -2964,11 +842,7 @@ if guard.now < guard.untilMs then return guardReply(guard, 'quarantined', guard.
 return guardReply(guard, 'admitted', 0, '')`);
 
 export const WRITE_CLIENT = script(`
-local function clockMs(isOptional)
-  local time = (isOptional and redis.pcall or redis.call)('TIME')
-  if time.err then return 0 end
-  return time[1] * 1000 + math.floor(time[2] / 1000)
-end
+${CLOCK_1}
 local before = tonumber(redis.pcall('PTTL', KEYS[1])) or -2
 local ttl = math.max(tonumber(ARGV[3]), math.min(before, tonumber(ARGV[5])))
 local isSame = before > 0 and math.abs(ttl - before) < 1000
