@@ -33,7 +33,7 @@ export function PatternDetails({ stats }: { readonly stats: PatternStats }): Rea
           title="Holders by time held"
           aside={pattern !== OTHER_PATTERNS && <PanelLink href={locksPath}>Current locks</PanelLink>}
         >
-          {holders.length === 0 && <Unknown reason="No holder has given its name" />}
+          {holders.length === 0 && <Unknown reason="Most of the time has no known holder" />}
           <ol>
             {holders.map((holder) => (
               <li key={holder.name}>

@@ -35,7 +35,11 @@ const COLUMNS: readonly Column[] = [
   { label: "Expired", look: "w-22 xl:w-26", ranks: "expired" },
   { label: "Total wait", look: "w-26 whitespace-nowrap", ranks: "waiting", unknownReason: "Waits are not reported" },
   { label: "Utilization", look: "w-32 xl:w-37", unknownReason: "Not measured" },
-  { label: "Most time held by", look: "w-44 normal-nums max-xl:hidden", unknownReason: "No holder has given its name" },
+  {
+    label: "Most time held by",
+    look: "w-44 normal-nums max-xl:hidden",
+    unknownReason: "Most of the time has no known holder",
+  },
 ];
 
 /** Families ranked by a metric: a table, or cards on a narrow screen. A figure that no family has is left out. */

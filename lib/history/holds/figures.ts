@@ -32,6 +32,8 @@ export const figuresSchema = z.object({
   waitMs: number.nullable(),
   /** The sum of the durations in `durations`. */
   heldMs: number,
+  /** The part of `heldMs` that has no known holder, which earlier versions did not store. */
+  unnamedMs: number.optional(),
   /** A histogram of hold durations: the number of holds by bucket index (see `findBucketEndMs`). */
   durations: z.record(z.string(), number),
   /** Pairs of a TTL in milliseconds and its number of holds. */
@@ -83,7 +85,7 @@ export function addHold(figures: Figures, hold: HoldRecord, isStored: boolean): 
     figures.lastExpired.push(...examples);
   }
   if (!hold.isStartExact || end === "unknown") return;
-  addDuration(figures, heldMs);
+  addDuration(figures, heldMs, holder);
   figures.longest.push(...examples);
 }
 
@@ -91,13 +93,22 @@ export function addHold(figures: Figures, hold: HoldRecord, isStored: boolean): 
 export function addInferredHold(figures: Figures, { heldMs }: InferredHold): void {
   figures.holds += 1;
   figures.inferred += 1;
-  if (heldMs !== null) addDuration(figures, Math.round(heldMs));
+  if (heldMs !== null) addDuration(figures, Math.round(heldMs), null);
 }
 
-function addDuration(figures: Figures, heldMs: number): void {
+function addDuration(figures: Figures, heldMs: number, holder: string | null): void {
   const range = findDurationBucket(heldMs);
   figures.durations[range] = (figures.durations[range] ?? 0) + 1;
   figures.heldMs += heldMs;
+  if (holder === null) figures.unnamedMs = (figures.unnamedMs ?? 0) + heldMs;
+}
+
+/** Empty if most of the time has no known holder, since the top holder may then be missing. */
+export function rankHolders({ holders, heldMs, unnamedMs = 0 }: Figures): PatternStats["holders"] {
+  const ranked = holders.map(([name, holds, ms = 0]) => ({ name, holds, heldMs: ms }));
+  // The list has only the top holders, and `heldMs` only the holds that have ended.
+  const listedMs = ranked.reduce((sum, holder) => sum + holder.heldMs, 0);
+  return unnamedMs > Math.max(listedMs, heldMs - unnamedMs) ? [] : ranked;
 }
 
 export function addHolder({ holders }: Figures, name: string, holds: number, heldMs: number): void {
@@ -116,6 +127,7 @@ export function addFigures(figures: Figures, other: Figures, examplesMax: number
   for (const name of ["holds", "expired", "inferred", "skipped", "heldMs"] as const) figures[name] += other[name];
   figures.busyUntil = Math.max(figures.busyUntil, other.busyUntil);
   figures.isPartial ||= other.isPartial;
+  if (other.unnamedMs) figures.unnamedMs = (figures.unnamedMs ?? 0) + other.unnamedMs;
   if (other.isAssumed) figures.isAssumed = true;
   if (other.waitMs !== null) figures.waitMs = (figures.waitMs ?? 0) + other.waitMs;
   for (const [range, count] of listDurations(other)) figures.durations[range] = (figures.durations[range] ?? 0) + count;

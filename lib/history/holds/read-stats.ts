@@ -15,7 +15,15 @@ import type { Store } from "@/lib/database";
 import { describeDeletion, readDeleted } from "../past/deleted";
 import type { Range } from "../past/timelines";
 import { findBusiest, findBusyShare, findReportedMs, isSaturated, sumBusyLocks } from "./busy-locks";
-import { type Figures, findBucketEndMs, findHoldMs, listDurations, selectVisibleFigures, sumFigures } from "./figures";
+import {
+  type Figures,
+  findBucketEndMs,
+  findHoldMs,
+  listDurations,
+  rankHolders,
+  selectVisibleFigures,
+  sumFigures,
+} from "./figures";
 import { type FamilyFilter, MINUTES_KEPT_MS, readSteps, type Slice, STEPS_MS } from "./stats-rows";
 
 /** The shortest step length is chosen that divides the range into at most this many steps. */
@@ -133,7 +141,7 @@ function summarize(
     ttlMs: sum.ttls[0]?.[0] ?? null,
     waitMs: sum.waitMs,
     durations: listDurations(sum).map(([range, holds]) => ({ upToMs: findBucketEndMs(range), holds })),
-    holders: sum.holders.map(([name, holds, heldMs = 0]) => ({ name, holds, heldMs })),
+    holders: rankHolders(sum),
     steps: steps.sort((a, b) => a.at - b.at),
     examples: isDetailed ? { longest: toExamples(sum.longest), expired: toExamples(sum.lastExpired) } : undefined,
   };

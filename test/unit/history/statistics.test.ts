@@ -160,6 +160,23 @@ test("the top holder is the one that blocked the lock", async () => {
   expect(stats?.holders[0]).toEqual({ name: "blocker", holds: 1, heldMs: 20_000 });
 });
 
+test.each([
+  [250, []],
+  [50, [{ name: "slow" }]],
+])("holders are ranked only if most of the time has a known one: %i short holds", async (count, holders) => {
+  const { play } = await startConsole();
+  const quick = repeat(count, (index) => hold("order:1", 110 * index, 100));
+  const slow = repeat(4, (index) => hold("order:2", 3100 * index, 3000, { label: "slow" }));
+  expect(await play(40, [...quick, ...slow])).toMatchObject([{ holds: count + 4, holders }]);
+});
+
+test("a family with more holders than the list has is still ranked", async () => {
+  const { play } = await startConsole();
+  const named = repeat(40, (index) => hold(`order:${index}`, 0, 1000 + 100 * index, { label: `pod ${index}` }));
+  const [stats] = await play(10, [...named, hold("order:99", 0, 100)]);
+  expect(stats?.holders).toHaveLength(10);
+});
+
 test("a holder that still blocks a lock is its top holder, and does not make it saturated", async () => {
   const { play } = await startConsole();
   const earlier = repeat(5, (index) => hold("a", 400 * index, 300, { label: "waiter" }));
@@ -197,6 +214,15 @@ test("statistics without short holds and busy times open as partial, and can be 
   await store.database.insertInto("hold_stats").values(row).execute();
   expect(await read()).toMatchObject([{ holds: 2, partial: true, busyShare: null, holders: [{ heldMs: 2000 }] }]);
   expect(await play(1, [hold("order:1", 0, 50)])).toMatchObject([{ holds: 3, partial: true }]);
+});
+
+test("stored statistics keep their time without a known holder", async () => {
+  const { read, store } = await startConsole();
+  const figures =
+    '{"holds":3,"expired":0,"skipped":0,"waitMs":null,"heldMs":3000,"unnamedMs":2000,"durations":{"80":3},"ttls":[],"holders":[["web",1,1000]],"longest":[],"lastExpired":[]}';
+  const row = { cluster: "main", step: 60_000, at: START - 20_000, pattern: "order:*", figures };
+  await store.database.insertInto("hold_stats").values(row).execute();
+  expect(await read()).toMatchObject([{ holds: 3, holders: [] }]);
 });
 
 describe("metric labels", () => {

@@ -308,7 +308,9 @@ const patternStatsSchema = z
           heldMs: count.describe("Total length of the client's holds (ms)."),
         }),
       )
-      .describe("Known holders by client name, longest total time first. Inferred holds have no holder."),
+      .describe(
+        "Known holders by client name, longest total time first. Empty if most of the time has no known holder.",
+      ),
     steps: z
       .array(
         z.strictObject({
