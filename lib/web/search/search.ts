@@ -39,7 +39,7 @@ export const QUALIFIERS = [
   { example: "node:c", meaning: "has a key on this node" },
   { example: "client:redisson", meaning: "written by this client library" },
   { example: "ttl<5s", meaning: "TTL below 5s (> for above)" },
-  { example: "age>1h", meaning: "first seen more than an hour ago (< for less)" },
+  { example: "age>1h", meaning: "held for more than an hour (< for less)" },
   { example: "no-expiry", meaning: "has no TTL" },
   { example: "is:problem", meaning: "has an issue" },
   { example: "is:held", meaning: "has this status; every status in the list works" },

@@ -20,7 +20,7 @@ function finds(text: string, found: LockState): boolean {
       nodes.some(({ node, reading }) => node === nodeMeant(name, nodes) && reading === "token"),
     remainingMs: () =>
       Math.max(...nodes.map(({ reading, remainingMs }) => (reading === "token" ? (remainingMs ?? Infinity) : 0))),
-    seenForMs: () => seenForMs(found),
+    ageMs: () => seenForMs(found),
   };
   return searchedTest({ q: text })(searched, null);
 }

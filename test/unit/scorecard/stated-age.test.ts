@@ -37,7 +37,9 @@ async function start(library: string, ageMs: number, { rules = {}, isObserved = 
     await simulation.advanceTo(at);
     const pages = await readPages(simulation, inventory, [key]);
     expect(findDisagreements(pages)).toEqual([]);
-    return pages.details[0];
+    const find = async (q: string) =>
+      (await simulation.clock.until(inventory.list({ q, sort: "resource", limit: 10 }))).total;
+    return { ...pages.details[0], find };
   };
 }
 
@@ -49,6 +51,11 @@ test.each(["dogpile", "sidekiq", "shedlock"])(
       expect(await read(at)).toMatchObject({ severity: "warning", stuck: false, diagnosis: { headline: HEADLINE } });
   },
 );
+
+test("a search by age uses the age that the page shows", async () => {
+  const { find } = await (await start("sidekiq", 3 * 3_600_000))(5);
+  expect([await find("age>1h"), await find("age>4h"), await find("age<1h")]).toEqual([1, 0, 0]);
+});
 
 test("a rule's hold time makes it critical only by the observed time", async () => {
   const read = await start("dogpile", 3 * DAY_MS, { rules: { _lockreport: 60 } });
@@ -62,7 +69,7 @@ test.each(["dogpile", "redbeat"])("a normal age of %s is only displayed", async 
     severity: null,
     facts: { held: { text: expect.stringMatching(/^About 2m \d+s, according to its value/) } },
   });
-  expect(lock?.advice.reason).not.toContain("age is unknown");
+  expect(lock.advice?.reason).not.toContain("age is unknown");
 });
 
 test.each([

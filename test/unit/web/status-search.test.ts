@@ -15,7 +15,7 @@ function findStatuses(text: string, resource = "a"): LockStatusKind[] {
     ...lockView("held", HELD_SPECS, { resource }),
     hasKeyOn: () => true,
     remainingMs: () => 0,
-    seenForMs: () => 0,
+    ageMs: () => 0,
   };
   return LOCK_STATUSES.filter((status) =>
     fits({ ...lock, revoked: false, status, certainty: status === "possible" ? status : "confirmed" }, null),

@@ -43,8 +43,8 @@ export interface Searched<At> {
   hasKeyOn(name: string): boolean;
   /** Longest remaining time on any node that answers, milliseconds; infinite without an expiry. */
   remainingMs(at: At): number;
-  /** Time since it was first seen, milliseconds. */
-  seenForMs(at: At): number;
+  /** The age that the lock's page shows, milliseconds. */
+  ageMs(at: At): number;
 }
 
 /** The words that a lock must fit, and those that it must not. */
@@ -71,7 +71,7 @@ export const SEVERITY = [
  * `verdict:held,at_risk` (or as the page shows them: `verdict:at risk`), `holder:8f3a` (beginning of a fingerprint, or part of a
  * holder's name), `node:c` (that node has the key), `client:redisson` (the library), `process:billing` (part of a client's name, or its
  * ID or PID), `host:web-1`, `ttl<5s` and `ttl>5s` (longest remaining time), `age>1h` and
- * `age<1h` (since first seen), `no-expiry`, `revoked`, `evidence:uneven` (beginning of a kind), `is:problem`, `is:stuck` (or any status), `is:confirmed`,
+ * `age<1h` (as on the lock's page), `no-expiry`, `revoked`, `evidence:uneven` (beginning of a kind), `is:problem`, `is:stuck` (or any status), `is:confirmed`,
  * `is:possible`, `is:older_than_console`; everything else, also in quotes, is part of the resource's name. An unknown qualifier is part of a name as well, since names often contain colons.
  * A word with `*` or `?` also fits the names that it matches as a glob, and a filter also fits the lock with exactly that name.
  * An exclusion has every possible reading, since an action deletes what it misses: text, glob, filter, and a list with commas.
@@ -193,9 +193,9 @@ function wordTest({ text: word, qualifier, value, isQuoted }: SearchWord): Test 
     case "ttl>":
       return limitMs === null ? nameTest(word) : (lock, at) => lock.remainingMs(at) > limitMs;
     case "age<":
-      return limitMs === null ? nameTest(word) : (lock, at) => lock.seenForMs(at) < limitMs;
+      return limitMs === null ? nameTest(word) : (lock, at) => lock.ageMs(at) < limitMs;
     case "age>":
-      return limitMs === null ? nameTest(word) : (lock, at) => lock.seenForMs(at) > limitMs;
+      return limitMs === null ? nameTest(word) : (lock, at) => lock.ageMs(at) > limitMs;
     default:
       return flagTest(word);
   }

@@ -27,6 +27,7 @@ import type { Assessment, LockFacts } from "../assess/facts";
 import { findHolderState } from "../assess/holder-state";
 import { hashLimits } from "../assess/limits";
 import { isExposedByRestoring } from "../assess/restoring";
+import { measureStatedAgeMs } from "../assess/stated-age";
 import { findLostVotes, type LostVotes } from "../issues/lost-votes";
 import { countWaiting } from "../lock-state";
 import { predatesConsole } from "./predates-console";
@@ -115,6 +116,8 @@ export class LockRow implements Searched<Moment>, Proof {
   readonly #reachableEndAt: number;
   /** The result of `summarizeActivity`, which changes with the reported waiters and with what the holder reports. */
   readonly #activity: number;
+  /** The start that its holder reports or its value states, or else `firstSeenAt`. */
+  readonly #heldSince: number | null;
   readonly #isRenewing: boolean;
   readonly #predatesConsole: boolean;
   readonly #formerHolders: number;
@@ -146,6 +149,8 @@ export class LockRow implements Searched<Moment>, Proof {
     this.noExpiry = verdict.noExpiry;
     this.freeFromMs = verdict.freeFromMs;
     this.firstSeenAt = hold.firstSeenAt;
+    const statedMs = facts.holder?.heldMs ?? measureStatedAgeMs(facts);
+    this.#heldSince = statedMs === null ? hold.firstSeenAt : context.now - statedMs;
     this.wasNotHeld =
       verdict.kind === "possibly_held" &&
       (facts.hasHoldEnded === true || isNewInOutage(facts) || hadNoHolder(before, states));
@@ -278,8 +283,8 @@ export class LockRow implements Searched<Moment>, Proof {
     return Math.max(0, this.#reachableEndAt - now);
   }
 
-  seenForMs({ now }: Moment): number {
-    return this.firstSeenAt === null ? 0 : Math.max(0, now - this.firstSeenAt);
+  ageMs({ now }: Moment): number {
+    return Math.max(0, now - (this.#heldSince ?? now));
   }
 
   /** Whether its holder and waiters are still as in this row. */
