@@ -62,7 +62,9 @@ async function boundedBytes(request: Request, bytesMax: number): Promise<Uint8Ar
     if (done) break;
     length += value.length;
     if (length > bytesMax) {
-      await reader.cancel();
+      // The rest is discarded, as Node does with any unread body. Left unread, it would block the connection's next request.
+      reader.releaseLock();
+      request.body?.pipeTo(new WritableStream()).catch(() => undefined);
       throw bodyRefused(`must have at most ${bytesMax} bytes`);
     }
     chunks.push(value);
