@@ -85,8 +85,8 @@ export interface ConsoleServices {
 /** The clusters that are added in the browser. Failures are `AppError`s. */
 export interface ConnectionServices {
   readonly identifiesHoldersByDefault: boolean;
-  /** The embedded nodes. Their audit log has the changes, since it outlasts every connection. */
-  readonly home: ClusterServices;
+  /** The cluster whose audit log gets a change: the edited one, or else the embedded nodes, which outlast every connection. */
+  findAuditCluster(editedId?: string): ClusterServices;
   /** Why this person cannot manage connections; null if they can. */
   findRefusal(person: Person): string | null;
   list(): Connection[];

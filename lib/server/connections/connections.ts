@@ -58,6 +58,10 @@ export class Connections implements ConnectionServices {
     return this.#clusters[0] as ClusterRuntime;
   }
 
+  findAuditCluster(editedId?: string): ClusterRuntime {
+    return this.#clusters.find(({ config }) => config.id === editedId) ?? this.home;
+  }
+
   get identifiesHoldersByDefault(): boolean {
     return this.#config.identifyHolders;
   }

@@ -241,6 +241,15 @@ test("a password is in one private file, survives an edit, and never reaches a c
   expect(JSON.stringify(await send("GET", "audit?cluster=main"))).toContain("connection.saved");
 });
 
+test("an edit is in the connection's own audit log", async () => {
+  await connect({ id: "edited" });
+  await connect({ id: "edited", readOnly: true });
+  const list = async (cluster: string) => (await send("GET", `audit?cluster=${cluster}&resource=edited`)).data.entries;
+  const saved = (readOnly: boolean) => ["saved", null].map((outcome) => ({ outcome, details: { readOnly } }));
+  expect(await list("edited")).toMatchObject(saved(true));
+  expect(await list("main")).toMatchObject(saved(false));
+});
+
 test("Identify holders is switched for a read-only connection without its password, and audited", async () => {
   const { nodes } = (await connect({ ...LOGIN, readOnly: true })).data.connection;
   const readState = async (): Promise<string | undefined> =>
@@ -248,7 +257,7 @@ test("Identify holders is switched for a read-only connection without its passwo
   await expect.poll(readState).toBe("off");
   await connect({ nodes, readOnly: true, identifyHolders: true });
   await expect.poll(readState, { timeout: 10_000 }).toBe("on");
-  expect(JSON.stringify(await send("GET", "audit?cluster=main"))).toContain('"identifyHolders":true');
+  expect(JSON.stringify(await send("GET", "audit?cluster=own"))).toContain('"identifyHolders":true');
   await connect({ nodes, readOnly: true, identifyHolders: false });
   await expect.poll(readState).toBe("off");
   await expect.poll(() => a.client.client("LIST")).not.toMatch(/flags=\w*O/);

@@ -49,7 +49,7 @@ export const saveConnection = endpoint("POST /connections", {
     connection: connectionSchema.describe("The connection as saved, or as a dry run would save it."),
   }),
   async run({ body }, given: ConsoleContext) {
-    const context = permit(given);
+    const context = permit(given, body.id);
     const { connection, onlyHidesValues, test, listReleases, save } = context.console.connections.draft(body);
     const { id, nodes, keyPatterns, readOnly, identifyHolders, showValues } = connection;
     // Viewers read the audit log, and must not learn the Redis user.
@@ -123,8 +123,8 @@ export const sampleOtherDatabases = endpoint("GET /discovery/databases", {
   },
 });
 
-function permit({ console, caller }: ConsoleContext): ActionContext {
+function permit({ console, caller }: ConsoleContext, editedId?: string): ActionContext {
   const refusal = console.connections.findRefusal(caller.person);
   if (refusal !== null) throw new AppError("forbidden", refusal);
-  return { console, caller, cluster: console.connections.home };
+  return { console, caller, cluster: console.connections.findAuditCluster(editedId) };
 }
