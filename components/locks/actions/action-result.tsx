@@ -1,6 +1,13 @@
 import { CircleCheck, TriangleAlert } from "lucide-react";
 import type { ReactNode } from "react";
-import { capitalize, describeKeptKeys, describeRefusals, joinWithAnd, listStillBlocked } from "@/lib/contract";
+import {
+  capitalize,
+  describeKeptKeys,
+  describeRefusals,
+  joinWithAnd,
+  listBulkCaveats,
+  listStillBlocked,
+} from "@/lib/contract";
 import type { BulkReport } from "@/lib/web";
 import { CopyButton } from "../../ui/copy-button";
 import { CloseButton, DialogActions } from "../../ui/dialog";
@@ -22,7 +29,8 @@ const UNCHANGED = "Nothing was changed.";
 
 export function ActionResult({ reports, preview, children }: Props): ReactNode {
   const only = reports.length === 1 ? reports[0] : undefined;
-  const isSuccess = reports.every(isComplete);
+  const caveats = listBulkCaveats(reports);
+  const isSuccess = reports.every(isComplete) && caveats.length === 0;
   const offers = reports.flatMap(({ emergency }) => emergency ?? []);
   const Icon = isSuccess ? CircleCheck : TriangleAlert;
   return (
@@ -36,6 +44,9 @@ export function ActionResult({ reports, preview, children }: Props): ReactNode {
           {only ? formatTitle(only) : tally(reports) || "No locks"}
         </p>
         {only && listNotes(only, preview?.[0] ?? only).map((note) => <p key={note}>{note}</p>)}
+        {caveats.map((text) => (
+          <p key={text}>{text}</p>
+        ))}
         {!only && offers[0] && <p>{offers[0].refusal}</p>}
         {preview === null
           ? !only?.reason?.includes(UNCHANGED) && <p>{UNCHANGED}</p>
@@ -55,7 +66,7 @@ export function ActionResult({ reports, preview, children }: Props): ReactNode {
       )}
       {preview !== null && (
         <p className="flex flex-wrap items-center justify-between gap-2 text-mute">
-          {reports.some(isApplied) && "Recorded in the audit log."}
+          {reports.some((each) => isApplied(each) && !each.error) && "Recorded in the audit log."}
           <CopyButton text={resultText(reports)} what="result">
             Copy as text
           </CopyButton>

@@ -3,6 +3,7 @@ import {
   describeKeptKeys,
   describeRefusals,
   joinWithAnd,
+  listBulkCaveats,
   listStillBlocked,
   STILL_BLOCKED_LABELS,
 } from "@/lib/contract";
@@ -129,7 +130,7 @@ export function resultText(reports: readonly BulkReport[]): string {
     const { resource, fingerprint } = report.item;
     return [resource, fingerprint, OUTCOME_LOOKS[report.outcome].did, detailOf(report)].join("\t");
   });
-  return [`result: ${tally(reports)}`, ...lines].join("\n");
+  return [`result: ${tally(reports)}`, ...listBulkCaveats(reports), ...lines].join("\n");
 }
 
 /** The label of the button that previews the keys of some nodes. */

@@ -1,7 +1,7 @@
 import * as z from "zod";
 import { AppError, type Input, nodeOfSegment, refusedField, resourceIdSchema } from "@/lib/contract";
 import { canonicalKey, isGuardKey, marginMs, TTL_MS_MAX, TTL_MS_MIN } from "@/lib/engine/core";
-import type { Master } from "@/lib/masters";
+import { type Master, VALUE_BYTES_MAX } from "@/lib/masters";
 import type { ActionContext } from "./context";
 
 // Input that several actions take, and the checks of it that need more than a schema.
@@ -11,13 +11,17 @@ const RESOURCE_BYTES_MAX = 1024;
 const RESOURCES_MAX = 16;
 const REASON_MAX = 500;
 
-export const resourceSchema = z
+/** The name of an existing key, which its client may have made longer than the console would. */
+export const keyNameSchema = z
   .string()
   .overwrite(canonicalKey)
   .min(1, "a resource name is required")
   // In UTF-8 each half would become the same replacement character, so that different names would be one lock.
-  .refine((name) => name.isWellFormed(), "must not contain a lone surrogate")
-  .refine((name) => new TextEncoder().encode(name).length <= RESOURCE_BYTES_MAX, `at most ${RESOURCE_BYTES_MAX} bytes`);
+  .refine((name) => name.isWellFormed(), "must not contain a lone surrogate");
+export const resourceSchema = keyNameSchema.refine(
+  (name) => new TextEncoder().encode(name).length <= RESOURCE_BYTES_MAX,
+  `at most ${RESOURCE_BYTES_MAX} bytes`,
+);
 export const resourcesSchema = z.array(resourceSchema).max(RESOURCES_MAX);
 
 export const ttlMsSchema = z
@@ -29,7 +33,7 @@ export const ttlMsSchema = z
 export const tokenSchema = z
   .string()
   .min(1)
-  .max(512)
+  .max(VALUE_BYTES_MAX)
   .refine((token) => !token.includes("\0"), "must not contain a NUL character")
   .describe("The token that the acquire returned.");
 export const fingerprintSchema = z

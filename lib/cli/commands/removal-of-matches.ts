@@ -15,6 +15,7 @@ import {
   LOCK_STATUS_LABELS,
   LOCK_STATUSES,
   type LockStatusKind,
+  listBulkCaveats,
   listSkippedByStatus,
   listStatements,
   listStillBlocked,
@@ -151,8 +152,10 @@ export async function runRemovalOfMatches(verb: RemovalVerb, given: Arguments, s
   const items = await applyPlan({ ...plan, targets: chosen }, reason, send);
   const result = { ...preview, skipped: [...skipped, ...listSkippedByStatus(items)], items };
   output.answer(result, () => printResults(verb, items, targets.length, output));
-  if (items.every((item) => !isApplied(item) && item.error?.code !== "not_recorded")) return EXIT.refused;
-  return isIncomplete || items.filter(isComplete).length < targets.length ? EXIT.unknown : EXIT.done;
+  if (!items.some(isApplied)) return EXIT.refused;
+  return isIncomplete || listBulkCaveats(items).length > 0 || items.filter(isComplete).length < targets.length
+    ? EXIT.unknown
+    : EXIT.done;
 }
 
 /** What would keep the keys watched from the operator's preview until the action; null if nothing is missing. */
@@ -336,10 +339,11 @@ function printResults(verb: RemovalVerb, items: readonly Result[], total: number
   if (verb === "force-expire" && items.some(({ answer }) => answer?.outcome === "partial"))
     output.print("When the nodes are back, finish each lock with: force-expire NAME --old-keys-only");
   output.print(`Outcome: ${items.filter(isApplied).length} of ${total} ${DONE[verb]}${partial}.${stopped}`);
+  for (const text of listBulkCaveats(items)) output.print(plain(text));
 }
 
 function describeIncomplete(item: Result): string {
-  if (item.error || !isApplied(item)) return item.error?.message ?? "Nothing changed.";
+  if (!isApplied(item)) return item.error?.message ?? "Nothing changed.";
   const kept = describeKeptKeys(item.answer?.nodes);
   if (kept !== null) return `${capitalize(kept)}. Check it with show.`;
   return item.answer?.freeFromMs === 0 && listStillBlocked(item.answer).length === 0

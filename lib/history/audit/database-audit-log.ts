@@ -61,7 +61,7 @@ export class DatabaseAuditLog implements AuditLog {
    *
    * - `always`: it goes only to the spool.
    * - `fallback`: it also goes to the spool if the database fails or is slow. If the spool fails too, the database's
-   *   result counts. This is the default for an outcome, whose action has been done.
+   *   result counts. This is the default for an outcome, whose action has been done, so a failed one is retried.
    * - `never`: the database must accept it, or the call throws. This is the default for an intent, whose action is then
    *   refused.
    */
@@ -71,9 +71,12 @@ export class DatabaseAuditLog implements AuditLog {
     if (spooling === "always") return spool.add(cluster, [entry]);
     const inserting = this.#insert(entry);
     if (spooling === "fallback") {
-      if (!(await succeedsWithin(clock, inserting, SLOW_WRITE_MS)))
-        await spool.add(cluster, [entry]).catch(() => inserting);
-      return;
+      if (await succeedsWithin(clock, inserting, SLOW_WRITE_MS)) return;
+      const keep = (orElse: () => Promise<void>) => spool.add(cluster, [entry]).catch(orElse);
+      return keep(() => inserting).catch((error) => {
+        if (entry.phase === "outcome") spool.retry(() => keep(() => this.#insert(entry)));
+        throw error;
+      });
     }
     try {
       await inserting;

@@ -17,6 +17,7 @@ import { describeReadError, identifyDatabase, listFiles, type PendingOptions, wr
 
 export const AUDIT_SPOOL_FOLDER = "pending-audit";
 const FILES_MAX = 10_000;
+const UNWRITTEN_MAX = 1000;
 const RETRY_MS = 2000;
 const FOLLOW_MS = 500;
 
@@ -43,6 +44,7 @@ export class AuditSpool {
   readonly #warnings = new Set<string>();
   /** Imported files that could not be deleted. */
   readonly #imported = new Set<string>();
+  readonly #unwritten = new Set<() => Promise<void>>();
   #flushing: Promise<void> | null = null;
   #closed: Promise<void> | null = null;
 
@@ -72,6 +74,11 @@ export class AuditSpool {
         "the action may then be missing from the console's audit log (docs/emergency.md).";
       throw new Error(`${this.#folder} cannot be written (${why}). ${advice}`, { cause });
     }
+  }
+
+  /** Repeats a write at each flush until it succeeds. Its entry is only in memory meanwhile. */
+  retry(write: () => Promise<void>): void {
+    if (this.#unwritten.size < UNWRITTEN_MAX) this.#unwritten.add(write);
   }
 
   /** Moves pending entries into the audit log. If the database fails, they stay for the next attempt. */
@@ -117,6 +124,7 @@ export class AuditSpool {
   }
 
   async #importAll(): Promise<void> {
+    await Promise.allSettled([...this.#unwritten].map((write) => write().then(() => this.#unwritten.delete(write))));
     // The entries would be lost with the process.
     if (this.#store.isInMemory) return;
     const names = await listFiles(this.#folder).catch((error: unknown) => {

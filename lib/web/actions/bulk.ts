@@ -209,7 +209,8 @@ async function sendChunk(
 
 /** @param result undefined when the server stopped before this item */
 async function reportOf(item: BulkItem, result: BulkAnswer["items"][number] | undefined): Promise<BulkReport> {
-  if (result?.answer != null) return report(item, outcomeOf(result.answer), null, result.answer);
+  if (result?.answer != null)
+    return { ...report(item, outcomeOf(result.answer), null, result.answer), error: result.error ?? undefined };
   if (result?.error == null) return report(item, "unknown", "The console returned no result.");
   const { code, message, details } = result.error;
   const refusal = reportDoubt(item, details) ?? (await reportError(item, code, message, details));

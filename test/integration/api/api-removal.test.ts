@@ -251,3 +251,30 @@ describe("an identified holder", () => {
     await act("kept", "release", {});
   });
 });
+
+test("a preview does not deny that Laravel's random value is unique", async () => {
+  const [key, value] = [`${ownName()}:framework/schedule-${"a".repeat(40)}`, "kQzRmVtXbNwLpHsD"];
+  await setByHand(key, "a", value);
+  const body = { fingerprint: fingerprintOf(value), reason: "stuck job", dryRun: true };
+  const { warnings } = await dataOf(act(key, "force-expire", body), forceExpireAnswerSchema);
+  expect(JSON.stringify(warnings)).toContain("may not be a unique token");
+});
+
+test("a bulk action takes a name that is too long to acquire", async () => {
+  const keys = [ownName(), ownName().padEnd(1100, "x")];
+  for (const key of keys) await setByHand(key);
+  const items = keys.map((resource) => ({ resource, fingerprint: FINGERPRINT }));
+  for (const dryRun of [true, false]) {
+    const body = { items, reason: "stuck job", dryRun };
+    const { data } = await (await callApi("locks/bulk/force-expire", { method: "POST", body })).json();
+    expect(data.items).toMatchObject(Array(2).fill({ answer: { outcome: "expired" } }));
+  }
+  expect(await holders(keys[1] ?? "")).toEqual(Array(5).fill(null));
+});
+
+test("a release takes a token of 1,024 bytes", async () => {
+  const token = TOKEN.repeat(32);
+  await setByHand(ownName(), "abcde", token);
+  expect((await (await act(ownName(), "release", { token })).json()).data.outcome).toBe("released");
+  expect(await holders(ownName())).toEqual(Array(5).fill(null));
+});

@@ -2,9 +2,12 @@ import { screen, waitFor, within } from "@testing-library/react";
 import userEvent from "@testing-library/user-event";
 import { afterEach, describe, expect, it, vi } from "vitest";
 import { ActionDialog } from "@/components/locks/actions/action-dialog";
+import { ActionResult } from "@/components/locks/actions/action-result";
 import { confirmationFor } from "@/components/locks/actions/outcomes";
 import { LocksSection } from "@/components/locks/list/locks-section";
+import { Dialog } from "@/components/ui/dialog";
 import type { LockList, LockState } from "@/lib/contract";
+import type { BulkReport } from "@/lib/web";
 import {
   type Answer,
   allowSkippingTime,
@@ -277,4 +280,28 @@ describe("force-expiring a selection", () => {
     expect(await screen.findByText("Revoked")).toBeTruthy();
     expect(seen.at(-1)?.body).toMatchObject({ reason: "holder crashed, INC-4711", dryRun: false });
   });
+});
+
+it("a result counts the locks that are not recorded yet, and names a failover", () => {
+  const answer = { dryRun: false, nodes: [], oldHolderMayActForMs: 0, freeFromMs: 0 };
+  const reports = orders.map(
+    ({ id, resource }): BulkReport => ({
+      item: { id, resource, fingerprint: "8f3a91c2" },
+      outcome: "expired",
+      answer: { ...answer, outcome: "expired", warnings: [{ kind: "failover", text: "Node a failed over." }] },
+      error: { code: "not_recorded", message: "Not in the audit log yet." },
+      reason: null,
+      takenAt: 0,
+    }),
+  );
+  stubApi({ "GET /cluster": () => [clusterOf()] });
+  show(
+    <Dialog title="Result" description="">
+      <ActionResult reports={reports} preview={reports} />
+    </Dialog>,
+  );
+  expect(screen.getByText("3 force-expired").parentElement?.textContent).toBe(
+    "3 force-expiredNode a failed over.Not in the audit log yet.",
+  );
+  expect(screen.queryByText(/Recorded in the audit log/)).toBeNull();
 });

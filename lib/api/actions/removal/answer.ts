@@ -19,6 +19,7 @@ const warningSchema = z
         "queue_blocked",
         "connection_open",
         "connection_unknown",
+        "failover",
       ])
       .describe("Type of risk."),
     text: z.string(),

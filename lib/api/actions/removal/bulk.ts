@@ -17,16 +17,17 @@ import {
   dryRunSchema,
   expirySchema,
   fingerprintSchema,
+  keyNameSchema,
   oldKeysOnlySchema,
   reasonSchema,
-  resourceSchema,
 } from "../input";
 import { type ActionName, type Done, recorded } from "../record";
-import type { NodeResult } from "./answer";
+import type { NodeResult, Warning } from "./answer";
 import { offerEmergencyCommand } from "./emergency";
 import { forceExpireAnswerSchema, forceExpireHold } from "./force-expire";
 import { holdIdSchema } from "./hold-id";
 import { readLatestForceExpires } from "./key-ages";
+import { mayHaveChanged } from "./report";
 import type { RemovalRequest } from "./request";
 import { revokeAnswerSchema, revokeHold } from "./revoke";
 
@@ -35,7 +36,7 @@ import { revokeAnswerSchema, revokeHold } from "./revoke";
 /** Locks that are changed at the same time, and so share their readings. More would make those older. */
 const PARALLEL_MAX = 16;
 
-/** Room for `BULK_ITEMS_MAX` locks with the longest names, and for `HOLDER_ITEMS_MAX` with names of 100 bytes. */
+/** Room for `BULK_ITEMS_MAX` locks with names of 1,024 bytes, and for `HOLDER_ITEMS_MAX` with names of 100 bytes. */
 const BYTES_MAX = 2 * 1024 * 1024;
 
 const bodySchema = z
@@ -44,7 +45,7 @@ const bodySchema = z
       .array(
         z
           .strictObject({
-            resource: resourceSchema,
+            resource: keyNameSchema,
             fingerprint: fingerprintSchema,
             expiry: expirySchema,
             holdId: holdIdSchema,
@@ -96,6 +97,7 @@ interface BulkItem<Answer> {
 interface Changed {
   readonly outcome: string;
   readonly nodes: readonly NodeResult[];
+  readonly warnings?: readonly Warning[] | undefined;
 }
 
 /** An action on one lock. */
@@ -109,7 +111,9 @@ interface Verb<Answer> {
 function forEach<Answer extends Changed>(verb: Verb<Answer>) {
   const itemSchema = z.strictObject({
     resource: z.string(),
-    answer: verb.answer.nullable().describe("Result for this lock; null if there is an `error`."),
+    answer: verb.answer
+      .nullable()
+      .describe("Result for this lock; null if there is an `error` other than `not_recorded`."),
     error: z
       .strictObject({
         code: z
@@ -124,7 +128,7 @@ function forEach<Answer extends Changed>(verb: Verb<Answer>) {
       })
       .meta({ title: "BulkItemError" })
       .nullable()
-      .describe("Why there is no `answer` for this lock; null if there is one."),
+      .describe("Why there is no `answer` for this lock, or why it is not recorded; otherwise null."),
   });
   return {
     role: "operator",
@@ -212,6 +216,7 @@ async function actOnPermitted<Answer extends Changed>(
 ): Promise<{ items: BulkItem<Answer>[] }> {
   const { items, reason, dryRun, statuses, skipConnected, includeClosed } = body;
   const failures: unknown[] = [];
+  let applied: BulkItem<Answer>[] = [];
   const run = async (): Promise<Done<BulkItem<Answer>[]>> => {
     const results: BulkItem<Answer>[] = [];
     const notes: Record<string, unknown>[] = [];
@@ -252,24 +257,52 @@ async function actOnPermitted<Answer extends Changed>(
   };
   try {
     const results = await recorded(context, intent, async () => {
+      const addWarnings = watchServers(context);
       const done = await run();
-      return { ...done, details: { resources, ...done.details } };
+      applied = done.answer.map((item) => ({ ...item, answer: item.answer && addWarnings(item.answer) }));
+      return { ...done, answer: applied, details: { resources, ...done.details } };
     });
     return checked(results);
   } catch (cause) {
     // Clients expect an answer for each lock.
     if (!AppError.is(cause) || !["record_unavailable", "not_recorded"].includes(cause.code)) throw cause;
-    const hasCommand = action === "lock.force_expired" && cause.code === "record_unavailable";
+    const { code, message } = cause;
+    if (code === "not_recorded")
+      return { items: applied.map((item) => ({ ...item, error: item.error ?? { code, message } })) };
     return {
       items: items.map((item) => {
         const refusal =
-          hasCommand && !item.oldKeysOnly
+          action === "lock.force_expired" && !item.oldKeysOnly
             ? offerEmergencyCommand(cause, context, { ...item, reason })
-            : { message: cause.message };
-        return { resource: item.resource, answer: null, error: { code: cause.code, ...refusal } };
+            : { message };
+        return { resource: item.resource, answer: null, error: { code, ...refusal } };
       }),
     };
   }
+}
+
+/**
+ * A failover or restart can undo changes that a node has confirmed. Call this before the first change.
+ *
+ * @returns adds a warning to an answer for each of its changed nodes that has been replaced or lost since
+ */
+function watchServers({ cluster: { masters, inventory, wallClock } }: ActionContext) {
+  const since = wallClock();
+  const runIds = new Map(masters.map((master) => [master.id, master.status().runId]));
+  const warnOf = (master: (typeof masters)[number]): Warning[] => {
+    const { state, runId } = master.status();
+    const isFailover = inventory.serverEvents
+      .list()
+      .some(({ kind, nodes, until }) => kind === "failover" && nodes.includes(master.id) && until >= since);
+    if (!isFailover && state !== "down" && runId === runIds.get(master.id)) return [];
+    const what = isFailover ? "failed over" : "may have failed over or restarted";
+    const text = `Node ${master.id} ${what} during this action, which can undo its changes. Check which locks are back.`;
+    return [{ kind: "failover", text }];
+  };
+  return <Answer extends Changed>(answer: Answer): Answer => {
+    const changed = masters.filter(({ id }) => answer.nodes.some((each) => each.node === id && mayHaveChanged(each)));
+    return { ...answer, warnings: [...(answer.warnings ?? []), ...changed.flatMap(warnOf)] };
+  };
 }
 
 async function actOnOne<Answer extends Changed>(

@@ -66,3 +66,17 @@ export function tallyConnections(
     return length === 0 ? [] : `${label} for ${countOf(length, "lock")}.`;
   });
 }
+
+interface BulkResult {
+  readonly answer: { readonly warnings?: readonly { readonly kind: string; readonly text: string }[] } | null;
+  readonly error?: { readonly code: string; readonly message: string } | null;
+}
+
+/** What the counts of a bulk action leave out, each once: a failover during it, or that it is not recorded yet. */
+export function listBulkCaveats(results: readonly BulkResult[]): string[] {
+  const texts = results.flatMap(({ answer, error }) => [
+    ...(answer?.warnings ?? []).flatMap(({ kind, text }) => (kind === "failover" ? text : [])),
+    ...(answer !== null && error?.code === "not_recorded" ? [error.message] : []),
+  ]);
+  return [...new Set(texts)];
+}
