@@ -1,4 +1,4 @@
-import { readFileSync, statSync, writeFileSync } from "node:fs";
+import { mkdtempSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { getConsoleHandle } from "@/lib/server/http/console-handle";
@@ -43,4 +43,12 @@ test("the console does not start with an empty password, or without a place for 
   writeFileSync(file, "");
   await expect(start({ REDLOCK_DATA_DIR: cli.folder })).rejects.toThrow("no complete password");
   await expect(start({ REDLOCK_DATA_DIR: join(file, "data") })).rejects.toThrow("no login is configured");
+});
+
+// Stored format: later versions must read this sample unchanged.
+test("the password file of 0.14 still logs in", async () => {
+  const REDLOCK_DATA_DIR = mkdtempSync(join(cli.folder, "data-"));
+  writeFileSync(join(REDLOCK_DATA_DIR, "admin-password"), "sample-Password_01234567\n");
+  await start({ REDLOCK_DATA_DIR });
+  expect((await logIn("sample-Password_01234567")).status).toBe(200);
 });

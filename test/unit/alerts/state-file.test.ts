@@ -2,6 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
+import { readState } from "@/lib/alerts/state";
 import { StateRow } from "@/lib/alerts/state-row";
 import { Store } from "@/lib/database";
 
@@ -12,6 +13,15 @@ const UNWRITTEN = `{"leader":"l1","beat":3,"maintenance":["c"],
 "alerts":[{"id":"no_quorum",${PROBLEM},"nodes":["a"],"locks":[],"until":null,"goneAt":null,"told":{"w1":{"since":10,"ends":0,"at":20}}}],
 "mutes":[{"id":"s1","at":5,"until":99,"person":"ann","reason":"deploy","cause":"pattern:orders:*","node":null}],
 "messages":[{"id":"m1",${PROBLEM},"alertId":"no_quorum","event":"began","webhook":"w1","at":20,"tries":1,"nextAt":30,"failure":"HTTP status 503."}]}`;
+const WITH_MEMBERS = `{"leader":"l1","beat":3,"maintenance":[],"mutes":[],
+"alerts":[{"id":"a1",${PROBLEM},"nodes":[],"locks":[],"until":null,"goneAt":null,"holdCount":900,
+"members":[{"resource":"job","fingerprint":"0a1b2c3d","isProven":true,"number":1,"since":10},{"resource":"mail","fingerprint":null,"number":2,"since":null,"hasEnded":true}],
+"told":{"w1":{"since":10,"ends":0,"at":20,"joined":2,"holdCount":800,"revision":1,"updates":1,"hasProof":true},"w2":{"since":null,"ends":0,"isMissed":true}}}],
+"messages":[{"id":"m1",${PROBLEM},"event":"missed","missed":{"count":2,"titles":["Stuck: job"]},"webhook":"w2","at":20,"tries":0,"nextAt":20,"failure":null}]}`;
+
+test("the members of an alert and a message about missed alerts open whole", () => {
+  expect(readState(WITH_MEMBERS)).toEqual(JSON.parse(WITH_MEMBERS));
+});
 
 test.each([
   ["without a database name", { stored: STORED, unwritten: UNWRITTEN }],

@@ -63,6 +63,22 @@ it("silences one node for eight hours of the server's time, with a reason", asyn
   );
 });
 
+it("trims a space after a silence's pattern, which would match nothing", async () => {
+  const seen = stubApi({
+    "GET /alerts": () => [LIST],
+    "GET /cluster": () => [clusterOf()],
+    "POST /alerts/mutes": () => [LIST],
+  });
+  show(<AlertsSection />);
+  await userEvent.click(await screen.findByRole("button", { name: "New silence…" }));
+  await userEvent.selectOptions(await screen.findByLabelText("Scope"), "Pattern");
+  await userEvent.type(screen.getByLabelText("Pattern"), "orders:* ");
+  await userEvent.click(screen.getByRole("button", { name: "Silence" }));
+  await waitFor(() =>
+    expect(seen.find(({ method }) => method === "POST")?.body).toMatchObject({ pattern: "orders:*" }),
+  );
+});
+
 it.each([
   { who: { role: "viewer", patterns: null }, reason: "requires the operator role; yours is viewer" },
   { who: { role: "operator", patterns: ["orders:*"] }, reason: "you may only change orders:*" },
