@@ -71,7 +71,9 @@ export const CLUSTER_SETTINGS = {
     help: "mode of the restart guard for the locks that the console and run acquire: auto, full (a node that may have lost keys has no vote at all), connection (as full, but checked once per connection; unsafe behind a proxy) or off",
     defaultText: "auto; full on the embedded cluster",
   }),
-  readOnly: setting("REDLOCK_READ_ONLY", schema.boolean, false, { help: "reject all changes" }),
+  readOnly: setting("REDLOCK_READ_ONLY", schema.boolean, false, {
+    help: "reject changes, except by commands that only use the database",
+  }),
   identifyHolders: setting("REDLOCK_IDENTIFY_HOLDERS", schema.boolean, false, {
     help: "find the connection of each holder with a continuous MONITOR",
   }),
