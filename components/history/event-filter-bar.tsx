@@ -1,10 +1,9 @@
 import { X } from "lucide-react";
-import { HISTORY_KINDS, type HistoryKind } from "@/lib/contract";
+import { ACTION_CHOICES, HISTORY_KINDS, type HistoryKind } from "@/lib/contract";
 import { useSearchText } from "@/lib/web";
 import { WithheldSearch } from "../locks/withheld-search";
 import { badgeLook } from "../ui/badge";
 import { inputLook, Options } from "../ui/field";
-import { ACTION_CHOICES } from "./action-words";
 import { useEventFilter } from "./use-event-filter";
 
 const KIND_LABELS: Readonly<Record<HistoryKind, string>> = {

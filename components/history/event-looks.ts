@@ -18,10 +18,12 @@ import {
   capitalize,
   countOf,
   type DoubleHolder,
+  describeAction,
   describeClient,
   describeNewPrimaries,
   describeOverlapLength,
   describeSuccessors,
+  describeTarget,
   formatDuration,
   type HistoryEvent,
   isExpectedOverlap,
@@ -33,7 +35,6 @@ import {
 import { EVIDENCE_WORDS } from "../locks/detail/evidence-words";
 import { LOCK_STATUS_LOOKS, SEVERITY_COLORS } from "../locks/verdicts";
 import { markLowerBound } from "../ui/time-left";
-import { describeAction, describeTarget } from "./action-words";
 import type { Entry } from "./entries";
 
 interface EventLook {

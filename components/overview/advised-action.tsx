@@ -49,7 +49,9 @@ export function AdvisedAction({ issue, lock }: Props): ReactNode {
     (sharesEvidence === true || (groupKind !== undefined && !getAdvisedLock(issue)));
   const advised = isForAll ? groupKind : ADVISED_ACTIONS[lock.advice.action];
   const named = lock.advice.buttons?.find((button) => button === "force_expire" || button === "request_release");
-  const kind = advised ?? ADVISED_ACTIONS[named ?? "none"];
+  // Its dialog takes only the old keys, so it is also offered beside a new holder.
+  const isFinishing = issue.forceExpireUnfinished === true && lock.missedKeys !== undefined && !isForAll;
+  const kind = isFinishing ? "force-expire" : (advised ?? ADVISED_ACTIONS[named ?? "none"]);
   if (kind === undefined) return null;
   if (isForAll && kind !== "request-release")
     return (
@@ -68,7 +70,7 @@ export function AdvisedAction({ issue, lock }: Props): ReactNode {
   const action = listQuickActions(lock).find((each) => each.kind === kind);
   // The issue is about its own holder, not about a successor.
   const { fingerprint = null } = issue.items.find(({ id }) => id === lock.id) ?? {};
-  const hasChanged = fingerprint !== null && fingerprint !== lock.holder?.fingerprint;
+  const hasChanged = !isFinishing && fingerprint !== null && fingerprint !== lock.holder?.fingerprint;
   if (action === undefined || lock.verdict === "free" || hasChanged) return null;
   return (
     <ActionButton isLong action={action} disabledReason={blocked}>

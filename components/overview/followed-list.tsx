@@ -1,5 +1,12 @@
-import { type Followed, formatDuration, RESTART_WAITERS, resourceIdOf, STILL_BLOCKED_LABELS } from "@/lib/contract";
-import { useLock } from "@/lib/web";
+import {
+  countOf,
+  type Followed,
+  formatDuration,
+  RESTART_WAITERS,
+  resourceIdOf,
+  STILL_BLOCKED_LABELS,
+} from "@/lib/contract";
+import { useIssues, useLock } from "@/lib/web";
 import { OldHolderWarning } from "../locks/detail/holder-facts";
 import { TimeAgo } from "../ui/clock-time";
 import { ResourceName } from "../ui/resource-name";
@@ -22,13 +29,19 @@ export function FollowedList({ followed, label = "Follow-up", isInline = false }
           <p>
             <ResourceName name={action.resource} />
             {action.locks > 1 && ` and ${(action.locks - 1).toLocaleString("en-US")} more`}{" "}
-            <b className="font-semibold">{action.action === "lock.revoked" ? "revoked" : "force-expired"}</b>{" "}
+            <b className="font-semibold">{nameAction(action)}</b>{" "}
             <span className="text-mute">
               <TimeAgo at={action.at} /> by {action.actor} ·
             </span>{" "}
             {followedWords(action)}
             {action.reason !== null && <Hint label="Why" text={action.reason} />}
           </p>
+          {action.unfinished !== undefined && (
+            <p className="text-risk">
+              {action.locks > 1 ? `Keys of ${countOf(action.unfinished, "lock")}` : "Its key"} may remain on a node that
+              was missed. Once that node is back, the lock's page can finish it.
+            </p>
+          )}
           {action.stillBlocked !== undefined && (
             <p className="font-semibold text-risk">
               Clients may still be blocked: {action.stillBlocked.map((kind) => STILL_BLOCKED_LABELS[kind]).join("; ")}.
@@ -41,6 +54,18 @@ export function FollowedList({ followed, label = "Follow-up", isInline = false }
       ))}
     </section>
   );
+}
+
+function nameAction({ action, unfinished, oldKeysOnly }: Followed): string {
+  if (action === "lock.revoked") return "revoked";
+  if (unfinished !== undefined) return "unfinished force-expire";
+  return oldKeysOnly ? "cleared of old keys" : "force-expired";
+}
+
+/** The force-expires that have missed a node. While it is down, their locks have no key that a list could show. */
+export function UnfinishedList() {
+  const followed = useIssues().data?.followed ?? [];
+  return <FollowedList label="Unfinished force-expires" followed={followed.filter(({ unfinished }) => unfinished)} />;
 }
 
 function RevokedLock({ resource }: { readonly resource: string }) {

@@ -39,6 +39,7 @@ export * from "./logic/search/search-words";
 export * from "./logic/search/state-filter";
 export * from "./logic/visibility";
 export * from "./logic/wording/action-results";
+export * from "./logic/wording/action-words";
 export * from "./logic/wording/cause-words";
 export * from "./logic/wording/explain-overlaps";
 export * from "./logic/wording/joined-trace";

@@ -27,6 +27,7 @@ import {
   useLocks,
   useSearchText,
 } from "@/lib/web";
+import { UnfinishedList } from "../../overview/followed-list";
 import { Button } from "../../ui/button";
 import { Panel, PanelLink } from "../../ui/panel";
 import { FailedState, LoadingState } from "../../ui/states";
@@ -112,6 +113,7 @@ export function LocksSection() {
           </span>
         </AcquireButton>
       </LocksHeader>
+      <UnfinishedList />
       <div className="flex flex-wrap items-center gap-x-4 gap-y-2">
         <SearchBox value={text} onChange={onChange} onEnter={() => setEntered(text)} />
         {page !== undefined && <ScanStatus scan={page.scan} />}

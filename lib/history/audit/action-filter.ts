@@ -1,5 +1,5 @@
 import { type Expression, type ExpressionBuilder, type SqlBool, sql } from "kysely";
-import { EVERY_KEY, type KeyFilter, maySeePattern, PATTERN_ACTIONS } from "@/lib/contract";
+import { EVERY_KEY, findActionsByWord, type KeyFilter, maySeePattern, PATTERN_ACTIONS } from "@/lib/contract";
 import type { Tables } from "@/lib/database";
 import type { AuditFilter } from "./audit-log";
 
@@ -83,6 +83,7 @@ function hasWord(build: Build, word: string, hidesKeys: boolean): Expression<Sql
     hidesKeys ? build.and([isInName("target"), build("action", "not in", PATTERN_ACTIONS)]) : isIn("target"),
     // `force-expire`, as the pages write it, is `lock.force_expired`.
     isIn("action", pattern.replaceAll("-", "\\_")),
+    ...findActionsByWord(word).map((shown) => build.and(shown)),
     build("seq", "in", others),
   ]);
 }

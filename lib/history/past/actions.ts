@@ -1,4 +1,4 @@
-import { type ExpressionBuilder, sql } from "kysely";
+import { type ExpressionBuilder, type SqlBool, sql } from "kysely";
 import { EVERY_KEY, groupedBy, HIDDEN_TARGET, type HistoryEvent, namesHiddenKey } from "@/lib/contract";
 import type { Store, Tables } from "@/lib/database";
 import { type ActionFilter, matchesActionFilter } from "../audit/action-filter";
@@ -20,6 +20,7 @@ export async function actionEvents(
     .select((build) => furtherResources(build).as("others"))
     // Matched in SQL, because the details of a bulk action are large. Quotes in users' text are escaped and cannot match.
     .select((build) => build("details", "like", '%"emergency":true%').as("isEmergency"))
+    .select(IS_FINISH.as("isFinish"))
     .select((build) =>
       build.case().when("action", "in", DESCRIBED_ACTIONS).then(build.ref("details")).end().as("details"),
     )
@@ -29,7 +30,7 @@ export async function actionEvents(
     .orderBy("seq", "desc")
     .limit(ACTIONS_MAX)
     .execute();
-  const events = rows.map(({ others, isEmergency, details: json, ...row }): HistoryEvent => {
+  const events = rows.map(({ others, isEmergency, isFinish, details: json, ...row }): HistoryEvent => {
     const details = json === null ? null : JSON.parse(json);
     const isHidden = namesHiddenKey({ ...row, details }, filter.maySee ?? EVERY_KEY);
     const subject = isHidden || details === null ? undefined : describeSubject(row.target, details);
@@ -38,6 +39,7 @@ export async function actionEvents(
       ...(isHidden ? { target: HIDDEN_TARGET } : {}),
       kind: "action",
       ...(subject === undefined ? {} : { subject }),
+      ...(isFinish ? { oldKeysOnly: true } : {}),
       ...(isEmergency ? { emergency: true } : {}),
       ...(Number(others) > 0 ? { resources: Number(others) + 1 } : {}),
     };
@@ -83,13 +85,16 @@ function furtherResources({ selectFrom }: ExpressionBuilder<Tables, "actions">) 
 
 /** Locks that a person took from their holders with one kind of action, for one reason. */
 export interface FreedLocks {
-  readonly verb: "force-expired" | "revoked";
+  readonly verb: "force-expired" | "revoked" | "cleared of old keys";
   readonly actor: string;
   readonly reason: string | null;
   readonly resources: readonly string[];
   /** The resources whose last force-expire or revoke in the range is in this group, and was only partially applied. */
   readonly partial: readonly string[];
 }
+
+/** Whether an entry finishes an earlier force-expire. */
+const IS_FINISH = sql<SqlBool>`details LIKE '%"oldKeysOnly":true%'`;
 
 /** Actions that take a lock from its holder. */
 const FREEING = "lock.force_expired,lock.revoked";
@@ -105,12 +110,20 @@ export async function readFreedLocks(
     .where("phase", "=", "outcome");
   const onSeveral = database.selectFrom("action_resources").select("action_seq");
   const single = await outcomes
-    .select(({ fn }) => ["action", "person", "reason", "outcome", "target", fn.max("at").as("at")])
+    .select(({ fn }) => [
+      "action",
+      "person",
+      "reason",
+      "outcome",
+      "target",
+      IS_FINISH.as("isFinish"),
+      fn.max("at").as("at"),
+    ])
     .where("seq", "not in", onSeveral)
-    .groupBy(["action", "person", "reason", "outcome", "target"])
+    .groupBy(["action", "person", "reason", "outcome", "target", IS_FINISH])
     .execute();
   const several = await outcomes
-    .select(["action", "person", "reason", "outcome", "target", "at", "details"])
+    .select(["action", "person", "reason", "outcome", "target", "at", "details", IS_FINISH.as("isFinish")])
     .where("seq", "in", onSeveral)
     .execute();
   const items = several.flatMap(
@@ -118,11 +131,13 @@ export async function readFreedLocks(
   );
   const done = [...single, ...items].filter(({ outcome }) => isFreed(outcome)).toSorted((a, b) => a.at - b.at);
   const lastByTarget = new Map(done.map((row) => [row.target, row]));
-  const groups = groupedBy(done, ({ action, person, reason }) => JSON.stringify([action, person, reason]));
+  const groups = groupedBy(done, ({ action, person, reason, isFinish }) =>
+    JSON.stringify([action, person, reason, isFinish]),
+  );
   return [...groups.values()]
     .map(
       (rows): FreedLocks => ({
-        verb: rows[0]?.action === "lock.revoked" ? "revoked" : "force-expired",
+        verb: rows[0]?.action === "lock.revoked" ? "revoked" : nameForceExpire(rows[0]?.isFinish),
         actor: rows[0]?.person ?? "",
         reason: rows[0]?.reason ?? null,
         resources: [...new Set(rows.map(({ target }) => target))],
@@ -132,6 +147,10 @@ export async function readFreedLocks(
       }),
     )
     .toSorted((a, b) => b.resources.length - a.resources.length);
+}
+
+function nameForceExpire(isFinish: SqlBool | undefined): FreedLocks["verb"] {
+  return isFinish ? "cleared of old keys" : "force-expired";
 }
 
 function isFreed(outcome: unknown): boolean {

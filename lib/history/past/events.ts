@@ -1,7 +1,6 @@
 import {
   type DoubleHolder,
   describeNewPrimaries,
-  type History,
   type HistoryEvent,
   isPossibleOverlap,
   type Rerun,
@@ -9,7 +8,7 @@ import {
 } from "@/lib/contract";
 import type { Store } from "@/lib/database";
 import { actionEvents } from "./actions";
-import { type gapsIn, nodeFailuresIn, type Outage } from "./outages";
+import type { gapsIn, nodeFailuresIn, Outage } from "./outages";
 import type { HistoryReadOptions } from "./read-history";
 import type { StuckLockGroup } from "./stuck";
 
@@ -32,8 +31,8 @@ interface SearchableEvent {
 
 /** What `readHistory` has already read about the range. */
 interface EventSources {
-  /** The timelines of the range, such as the states of each node. */
-  readonly lanes: Omit<History, "events" | "summary">;
+  readonly stepMs: number;
+  readonly failures: ReturnType<typeof nodeFailuresIn>;
   readonly stuck: readonly StuckLockGroup[];
   readonly outages: readonly Outage[];
   readonly gaps: ReturnType<typeof gapsIn>;
@@ -55,14 +54,14 @@ export async function eventsIn(store: Store, asked: HistoryReadOptions, known: E
     })
     .map(({ event }) => event)
     .toSorted(newestFirst);
-  const actions = kind === undefined || kind === "action" ? await actionEvents(store, filter, known.lanes.stepMs) : [];
+  const actions = kind === undefined || kind === "action" ? await actionEvents(store, filter, known.stepMs) : [];
   return [...actions, ...chosen.slice(0, EVENTS_MAX), ...toOverflowEvents(chosen.slice(EVENTS_MAX))].toSorted(
     newestFirst,
   );
 }
 
 function otherEvents(known: EventSources): readonly SearchableEvent[] {
-  const { lanes, stuck, outages, gaps, doubleHolders, serverEvents, reruns } = known;
+  const { failures, stuck, outages, gaps, doubleHolders, serverEvents, reruns } = known;
   return [
     ...outages.map((outage) => ({
       event: outage,
@@ -70,7 +69,7 @@ function otherEvents(known: EventSources): readonly SearchableEvent[] {
       words: `outage no quorum ${outage.nodes.map((node) => `node ${node}`).join(" ")}`,
     })),
     ...gaps.map((gap) => ({ event: gap, resources: [], words: "no console gap no data not observed" })),
-    ...nodeFailuresIn(lanes).map((failure) => ({
+    ...failures.map((failure) => ({
       event: failure,
       resources: [],
       words: `node ${failure.node} ${failure.state}`,

@@ -2,7 +2,9 @@
 // next. `quorum` says how many of the `n` nodes could vote; `voting` is null while no console was running.
 
 import type { History, HistoryEvent } from "@/lib/contract";
+import type { Store } from "@/lib/database";
 import { quorumOf } from "@/lib/engine/core";
+import { type Range, readTimelines } from "./timelines";
 
 /** A part of a range, epoch milliseconds. */
 interface Period {
@@ -15,6 +17,20 @@ interface Period {
 export type Outage = Extract<HistoryEvent, { readonly kind: "outage" }>;
 
 const VOTING = ["admitted", "degraded"];
+
+/** The outages and node failures of a range, each with its real start and end. Where the range cuts one, more is read. */
+export async function readFailures(store: Store, lanes: Range & Pick<History, "quorum" | "nodes">, now: number) {
+  const isInRange = ({ at, until }: Period): boolean => at <= lanes.to && (until === null || until > lanes.from);
+  let read = lanes;
+  for (let marginMs = 60_000; ; marginMs *= 16) {
+    const outages = outagesIn(read).filter(isInRange);
+    const failures = nodeFailuresIn(read).filter(isInRange);
+    const isCut = ({ at, until }: Period): boolean => at === read.from || (until === null && read.to < now);
+    if (![...outages, ...failures].some(isCut)) return { outages, failures };
+    const wider = { from: lanes.from - marginMs, to: Math.max(lanes.to, Math.min(now, lanes.to + marginMs)) };
+    read = { ...wider, ...(await readTimelines(store, wider, now)) };
+  }
+}
 
 export function outagesIn({ quorum, nodes }: Pick<History, "quorum" | "nodes">): readonly Outage[] {
   const isOut = ({ voting, n }: History["quorum"][number]) => voting !== null && voting < quorumOf(n);

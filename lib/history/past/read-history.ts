@@ -8,7 +8,7 @@ import { findDefaultStart } from "./default-range";
 import { readDeleted } from "./deleted";
 import { readDoubleHolders } from "./double-holders";
 import { eventsIn } from "./events";
-import { gapsIn, nodeFailuresIn, outagesIn } from "./outages";
+import { gapsIn, nodeFailuresIn, readFailures } from "./outages";
 import { readReruns } from "./reruns";
 import { readServerEvents } from "./server-events";
 import { readStuckLocks } from "./stuck";
@@ -40,7 +40,7 @@ export async function readHistory(
   const { runs, quorum, nodes } = await readTimelines(store, asked, now);
   // The timelines of the range: the states of the quorum and of each node, and the lock counts.
   const lanes = { from, to, stepMs, quorum, nodes, locks: await locksIn(store, asked, stepMs) };
-  const outages = outagesIn(lanes);
+  const { outages, failures } = await readFailures(store, lanes, now);
   const doubleHolders = (await readDoubleHolders(store, { from, to })).filter(({ lock }) => maySee(lock.resource));
   const stuck = await readStuckLocks(store, runs, asked, outages, maySee, familyOf);
   const serverEvents = await readServerEvents(store, asked, maySee);
@@ -51,7 +51,8 @@ export async function readHistory(
       ? { ...gap, deleted: true }
       : gap,
   );
-  const events = await eventsIn(store, asked, { lanes, stuck, outages, gaps, doubleHolders, serverEvents, reruns });
+  const sources = { stepMs, failures, stuck, outages, gaps, doubleHolders, serverEvents, reruns };
+  const events = await eventsIn(store, asked, sources);
   // This comes from the audit log, which everybody may see, so `maySee` does not apply.
   const freed = await readFreedLocks(store, { from, to });
   const releaseRequests = await countReleaseRequests(store, { from, to });

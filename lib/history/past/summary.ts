@@ -209,7 +209,7 @@ function freedSentences(freed: readonly FreedLocks[]): readonly string[] {
     const why = reason === null ? "" : `, reason: ${reason}`;
     return `${countOf(resources.length, "lock")} ${verb} by ${actor} (${listLocks(resources)})${why}.`;
   });
-  const others = (["force-expired", "revoked"] as const).flatMap((verb) => {
+  const others = (["force-expired", "revoked", "cleared of old keys"] as const).flatMap((verb) => {
     const resources = freed.slice(NAMED_MAX).flatMap((each) => (each.verb === verb ? each.resources : []));
     return describeLocks(resources, (total) => `${countOf(total, "lock")} ${verb} in other actions`);
   });

@@ -1,4 +1,13 @@
-import { type ListFilter, type LockState, listQuery, mayLackLocks, readLockPages, type Scan } from "@/lib/contract";
+import {
+  type ListFilter,
+  LOCK_STATUS_LABELS,
+  type LockState,
+  listQuery,
+  mayLackLocks,
+  readableKey,
+  readLockPages,
+  type Scan,
+} from "@/lib/contract";
 import { readPage } from "../requests/read-pages";
 
 /** Limit, because the page holds the whole file in memory. */
@@ -63,11 +72,12 @@ const COLUMNS: readonly Column[] = [
 ];
 
 /** These come last, because scripts may read the other columns by position. */
-const CONNECTION_COLUMNS: readonly Column[] = [
+const LAST_COLUMNS: readonly Column[] = [
   ["connectionAddress", ({ holder }) => holder?.connection?.address ?? null],
   ["connectionName", ({ holder }) => holder?.connection?.name ?? null],
   ["connectionStatus", ({ holder }) => holder?.connection?.status ?? null],
   ["connectionClosedAt", ({ holder }) => (holder?.connection?.closedAt ? isoTime(holder.connection.closedAt) : null)],
+  ["status", ({ status }) => LOCK_STATUS_LABELS[status]],
 ];
 
 /** A table as a file for spreadsheet programs. Without the byte-order mark, some take UTF-8 for the code page of the machine. */
@@ -77,21 +87,21 @@ export function csvFile(name: string, rows: readonly (readonly Value[])[]): Expo
 }
 
 function rowsOf(locks: readonly LockState[]): readonly (readonly Value[])[] {
-  const head = [...COLUMNS.map(([name]) => name), "nodes", "certainty", ...CONNECTION_COLUMNS.map(([name]) => name)];
+  const head = [...COLUMNS.map(([name]) => name), "nodes", "certainty", ...LAST_COLUMNS.map(([name]) => name)];
   return [
     head,
     ...locks.map((lock) => [
-      ...COLUMNS.map(([, value]) => value(lock)),
+      ...COLUMNS.map(([name, value]) => (name === "resource" ? readableKey(lock.resource) : value(lock))),
       nodesInOneCell(lock),
       lock.certainty,
-      ...CONNECTION_COLUMNS.map(([, value]) => value(lock)),
+      ...LAST_COLUMNS.map(([, value]) => value(lock)),
     ]),
   ];
 }
 
 function jsonOf({ locks, scan, at, isWhole, filter }: ExportedList): string {
   const rows = locks.map((lock) => ({
-    ...Object.fromEntries([...COLUMNS, ...CONNECTION_COLUMNS].map(([name, value]) => [name, value(lock)])),
+    ...Object.fromEntries([...COLUMNS, ...LAST_COLUMNS].map(([name, value]) => [name, value(lock)])),
     nodes: lock.nodes.map(({ node, reading, fingerprint, remainingMs }) => ({
       node,
       reading,

@@ -1,4 +1,5 @@
 import { expect, test } from "vitest";
+import { describeAction } from "@/lib/contract";
 import { Store } from "@/lib/database";
 import { DatabaseAuditLog, MeasurementRecorder, readHistory, readMoment } from "@/lib/history";
 import { writeMeasurement } from "../../support/fakes/made-history";
@@ -33,6 +34,20 @@ describeStores("the past", (newPlace) => {
     await record.append({ ...forced("3"), at: NOW + 1, outcome: "expired" });
     const { summary } = await readHistory(store, { from: NOW, to: NOW + 1000, tz: "UTC" }, Date.now());
     expect(summary).toContain("2 locks force-expired by ann (a, b). Last action only partially applied: b.");
+    await record.close();
+  });
+
+  test("does not call the finishing of a force-expire a new one", async () => {
+    const store = await Store.open(await newPlace(), OWNER);
+    const record = await DatabaseAuditLog.open(store, "");
+    const forced = { action: "lock.force_expired", outcome: "expired" };
+    await record.append({ ...entry("1"), ...forced, outcome: "partial", details: {} });
+    await record.append({ ...entry("2"), ...forced, at: NOW + 1, actor: "ben", details: { oldKeysOnly: true } });
+    const { summary, events } = await readHistory(store, { from: NOW, to: NOW + 1000, tz: "UTC" }, Date.now());
+    expect(summary).toMatch(/1 lock force-expired by ann.*1 lock cleared of old keys by ben/);
+    expect(summary).not.toContain("partially");
+    const shown = events.flatMap((event) => (event.kind === "action" ? describeAction(event) : []));
+    expect(shown).toEqual(["Force-expire finished", "Force-expire partially applied"]);
     await record.close();
   });
 
@@ -87,6 +102,42 @@ describeStores("the past", (newPlace) => {
       "15 Jan 2027, 08:00 to 08:13 UTC. 08:01 to 08:02 (1m) no quorum. 1 lock force-expired by ann (a), reason: INC-4711. " +
         "No data for 08:02 to 08:13.",
     );
+    await record.close();
+  });
+
+  test.each([
+    ["its start", 594, 700],
+    ["its end", 0, 100],
+    ["both", 300, 310],
+  ])("gives an outage its real start and length when the range cuts off %s", async (_, fromS, toS) => {
+    const store = await Store.open(await newPlace(), OWNER);
+    const measurements = new MeasurementRecorder(store);
+    for (let second = 0; second <= 700; second += 10) {
+      const isOut = second >= 60 && second < 600;
+      const measured = measurement(NOW + 1000 * second, { voting: isOut ? 1 : 3 });
+      measurements.observe({ ...measured, nodes: [{ node: "a", state: isOut ? "unreachable" : "admitted" }] });
+    }
+    await writeMeasurement(measurements, measurement(NOW + 710_000));
+    const range = { from: NOW + 1000 * fromS, to: NOW + 1000 * toS, tz: "UTC" };
+    const { events, summary } = await readHistory(store, range, NOW + 710_000);
+    const period = { at: NOW + 60_000, until: NOW + 600_000 };
+    expect(events).toMatchObject([
+      { kind: "outage", ...period },
+      { kind: "node", ...period },
+    ]);
+    expect(summary).toMatch(/08:01.*08:10.* no quorum/);
+    await store.close();
+  });
+
+  test("finds an action by the words that the page shows for it", async () => {
+    const store = await Store.open(await newPlace(), OWNER);
+    const record = await DatabaseAuditLog.open(store, "");
+    const actions = { "alerts.muted": "muted", "alerts.unmuted": "unmuted", "lock.force_expired": "partial" };
+    for (const [action, outcome] of Object.entries(actions)) await record.append({ ...entry(action), action, outcome });
+    const find = async (q: string) => (await record.list({ q, limit: 10 })).map(({ outcome }) => outcome).sort();
+    expect(await find("silence")).toEqual(["muted", "unmuted"]);
+    expect(await find("Silence ended")).toEqual(["unmuted"]);
+    expect(await find("partially applied")).toEqual(["partial"]);
     await record.close();
   });
 

@@ -3,6 +3,7 @@
 import { expect, onTestFinished, test } from "vitest";
 import { fingerprintOf } from "@/lib/engine/redis";
 import { parseServerInfo } from "@/lib/masters/replication/server-info";
+import { readFollowed } from "@/test/support/scorecard/observe";
 import { Dice } from "@/test/support/scorecard/removals/history";
 import { type Origin, Requests, type Verb } from "@/test/support/scorecard/removals/requests";
 import { World } from "@/test/support/scorecard/removals/world";
@@ -86,4 +87,24 @@ test("while a node has two primaries, a force-expire deletes on the current one 
   };
   expect(await send({ holdId, dryRun: true })).toMatchObject({ answer });
   expect(await send({ holdId })).toMatchObject({ answer, after: [] });
+});
+
+test("a force-expire that missed a node is unfinished until it is finished, also after a restart", async () => {
+  const { world, last, pause, send } = await start(3, "console");
+  const { simulation } = world;
+  const reconnect = world.cut(last);
+  await pause();
+  expect((await send({})).answer?.outcome).toBe("partial");
+  world.stopConsoles();
+  await simulation.clock.until(world.pause(120));
+  await simulation.clock.until(world.startConsole());
+  await pause();
+  const read = async () => readFollowed(simulation, await simulation.clock.until(world.waitForConsole()));
+  expect(await read()).toMatchObject([{ resource: LOCK, unfinished: 1 }]);
+  reconnect();
+  await pause();
+  expect(await read()).toMatchObject([{ resource: LOCK, unfinished: 1 }]);
+  await send({ oldKeysOnly: true });
+  await pause();
+  expect(await read()).toMatchObject([{ oldKeysOnly: true, unfinished: undefined }]);
 });

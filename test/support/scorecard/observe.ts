@@ -39,6 +39,10 @@ export async function readIssues(simulation: Simulation, inventory: Inventory): 
   return causes.list().causes;
 }
 
+export async function readFollowed(simulation: Simulation, inventory: Inventory) {
+  return (await simulation.clock.until(inventory.issues(readCluster(simulation, inventory), false))).list().followed;
+}
+
 /** Without the warnings about the traffic around the story, which has slow jobs and shares the nodes' faults. Critical issues all count. */
 export function listStoryIssues(issues: readonly Issue[], { isBackground }: Simulation): Issue[] {
   return issues.flatMap((issue) => {

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { describeAction } from "@/components/history/action-words";
+import { describeAction } from "@/lib/contract";
 
 test.each([
   ["lock.released", "lost", "Release failed: the token did not match"],

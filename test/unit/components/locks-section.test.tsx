@@ -6,7 +6,15 @@ import { type LockList, listQuery } from "@/lib/contract";
 import { keys } from "@/lib/web/requests/keys";
 import { applyEvent } from "@/lib/web/stream/live-provider";
 import { type Answer, clearBrowser, type SeenRequest, show, stubApi } from "../../support/browser/browser-rig";
-import { clusterOf, HELD_SPECS, lockList, lockView, pageNowOf, scanOf } from "../../support/fakes/view-fixtures";
+import {
+  causeList,
+  clusterOf,
+  HELD_SPECS,
+  lockList,
+  lockView,
+  pageNowOf,
+  scanOf,
+} from "../../support/fakes/view-fixtures";
 
 afterEach(clearBrowser);
 
@@ -30,6 +38,31 @@ describe("the list of locks", () => {
     vi.stubGlobal("fetch", () => new Promise(() => undefined));
     show(<LocksSection />);
     expect(screen.getByRole("status", { name: "Loading locks" })).toBeTruthy();
+  });
+
+  it("names an unfinished force-expire, whose lock has no readable key", async () => {
+    const action = {
+      at: 0,
+      action: "lock.force_expired",
+      actor: "ann",
+      reason: null,
+      locks: 1,
+      taken: 0,
+      firstAfterMs: null,
+    } as const;
+    const followed = [
+      { ...action, id: "1", resource: "missed", unfinished: 1 },
+      { ...action, id: "2", resource: "done" },
+    ];
+    stubApi({
+      "GET /cluster": () => [clusterOf()],
+      "GET /locks": list(lockList([])),
+      "GET /causes": () => [causeList([], { followed })],
+    });
+    show(<LocksSection />);
+    const { textContent } = await screen.findByRole("status", { name: "Unfinished force-expires" });
+    expect(textContent).toMatch(/^missed unfinished force-expire/);
+    expect(textContent).not.toContain("done");
   });
 
   it("shows a dash when the token reveals only a time", async () => {

@@ -2,6 +2,7 @@ import { act, screen, within } from "@testing-library/react";
 import userEvent from "@testing-library/user-event";
 import { afterEach, describe, expect, it, onTestFinished } from "vitest";
 import { LockSection } from "@/components/locks/detail/lock-section";
+import { AdvisedAction } from "@/components/overview/advised-action";
 import { FollowedList, followedWords } from "@/components/overview/followed-list";
 import { OverviewSection } from "@/components/overview/overview-section";
 import {
@@ -792,6 +793,14 @@ it("warns of the old holder after a revoked lock has left the list of issues", a
   expect((await screen.findByText(/old holder may consider the lock valid/)).textContent).toContain(
     "for an unknown time",
   );
+});
+
+it("offers to finish a force-expire beside a new holder", async () => {
+  stubApi({ "GET /cluster": () => [clusterOf()] });
+  const missedKeys = { fingerprint: "1c77d0ab", nodes: ["c"], forceExpiredAt: 0 };
+  const lock = lockDetail({ ...held("first"), missedKeys });
+  show(<AdvisedAction issue={{ ...first, forceExpireUnfinished: true }} lock={lock} />);
+  expect(await screen.findByRole("button", { name: /^Finish force-expire/ })).toBeTruthy();
 });
 
 it.each<[string, Partial<Followed>]>([

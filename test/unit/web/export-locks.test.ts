@@ -1,4 +1,5 @@
 import { describe, expect, it } from "vitest";
+import { resourceOfId } from "@/lib/contract";
 import { csvCell, type ExportedList, exportedFile } from "@/lib/web/exports/export-locks";
 import { HELD_SPECS, lockView, scanOf } from "../../support/fakes/view-fixtures";
 
@@ -33,8 +34,14 @@ describe("the file of a list", () => {
     const [head, row, end] = exportedFile(list, "csv").text.split("\r\n");
     expect(head?.split(",").slice(0, 3)).toEqual(["\uFEFFresource", "verdict", "holderFingerprint"]);
     expect(row?.startsWith("orders:42,held,8f3a91c2,")).toBe(true);
-    expect(row?.endsWith("a=8f3a91c2 b=8f3a91c2 c=8f3a91c2 d=8f3a91c2 e=8f3a91c2,confirmed,,,,")).toBe(true);
+    expect(row?.endsWith("a=8f3a91c2 b=8f3a91c2 c=8f3a91c2 d=8f3a91c2 e=8f3a91c2,confirmed,,,,,held")).toBe(true);
     expect(end).toBe("");
+  });
+
+  it("has the status and a binary name as the page and the terminal show them", () => {
+    const resource = resourceOfId(`~${Buffer.from("job:\xff\x00", "latin1").toString("base64url")}`) ?? "";
+    const { text } = exportedFile({ ...list, locks: [{ ...held, resource, status: "at_risk" }] }, "csv");
+    expect(text).toMatch(/,status\r\njob:\\xff\\x00,.*,at risk\r\n$/i);
   });
 
   it("has the filter, the completeness and every node as JSON", () => {

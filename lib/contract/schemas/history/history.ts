@@ -63,6 +63,7 @@ const eventSchema = z
         .optional()
         .describe("What a silence, rule or node start applies to, where `target` alone does not say."),
       resources: count.optional().describe("Number of resources, where there are several."),
+      oldKeysOnly: z.literal(true).optional().describe("The action finished an earlier force-expire."),
       emergency: z.literal(true).optional().describe("The action was `force-expire --emergency`."),
       actor: z.string(),
       reason: z.string().nullable().describe("Reason that the user gave; null if none."),

@@ -241,6 +241,13 @@ const followedSchema = z
     locks: z.number().int().positive().describe("Number of locks."),
     resource: z.string().describe("Name of the action's first lock."),
     taken: z.number().int().nonnegative().describe("Number of the locks that another client has held since."),
+    unfinished: z
+      .number()
+      .int()
+      .positive()
+      .optional()
+      .describe("Number of the locks whose key may remain on a node that the force-expire missed; absent if none."),
+    oldKeysOnly: z.literal(true).optional().describe("The action finished an earlier force-expire."),
     returned: z
       .number()
       .int()

@@ -143,7 +143,13 @@ export function adviseOnNodes(facts: LockFacts, areTtlsUneven = false): Plan {
         fingerprint && fingerprint !== facts.verdict.fingerprint && findForceExpire(forced, fingerprint),
     )
   )
-    return LEAVE_NEW_HOLDER;
+    // Only a key that is known to be old can be finished.
+    return facts.missedKeys === undefined
+      ? {
+          ...LEAVE_NEW_HOLDER,
+          steps: [{ text: "Leave the current holder alone. Check that the old one has stopped." }],
+        }
+      : LEAVE_NEW_HOLDER;
   return investigate(
     "The nodes do not all report the same key and TTL.",
     "Check the nodes and the client's connections.",

@@ -1,8 +1,11 @@
 // What followed the latest force-expires and revokes, according to the holds. Times are monotonic milliseconds.
 
 import { type Followed, groupedBy, type HoldRecord, type StillBlockedKind } from "@/lib/contract";
+import { isUnfinished } from "../../holds/removals/old-keys";
 import type { TokenRemoval } from "../../holds/removals/operator-actions";
 import { type HoldState, toRecord } from "../../holds/state";
+import type { ViewContext } from "../../observe/context";
+import type { NodeKeyState } from "../../observe/mirror/key-state";
 
 const SHOWN_MS = 60_000;
 /** An action that may have left clients blocked is shown until one of them acquires or they time out, but at most this long. */
@@ -22,14 +25,23 @@ export interface ActionOutcome {
   readonly acquiredAt: number | null;
   /** It is held with the removed value again. */
   readonly hasReturned: boolean;
+  readonly isUnfinished: boolean;
   /** Why clients may still be blocked, such as dead waiters in the lock's queue; empty once one has acquired. */
   readonly stillBlocked: readonly StillBlockedKind[];
 }
 
 /** @param holds of one lock, oldest first */
-export function listActionOutcomes(holds: readonly HoldState[], now: number): ActionOutcome[] {
-  const isShown = ({ at, outcome }: TokenRemoval): boolean =>
-    now - at < BLOCKED_MS_MAX && ["expired", "revoked", "partial"].includes(outcome);
+export function listActionOutcomes(
+  holds: readonly HoldState[],
+  states: readonly NodeKeyState[] | undefined,
+  context: ViewContext,
+): ActionOutcome[] {
+  const { now } = context;
+  const isOpen = (removal: TokenRemoval): boolean =>
+    removal.outcome === "partial" && isUnfinished(removal, holds, states, context);
+  const isShown = (removal: TokenRemoval): boolean =>
+    (now - removal.at < BLOCKED_MS_MAX && ["expired", "revoked", "partial"].includes(removal.outcome)) ||
+    isOpen(removal);
   return holds.flatMap(({ tokenRemovals, record: { resource } }) =>
     tokenRemovals.filter(isShown).map((tokenRemoval) => {
       const { at, fingerprint, stillBlocked } = tokenRemoval;
@@ -38,8 +50,18 @@ export function listActionOutcomes(holds: readonly HoldState[], now: number): Ac
       const last = records.at(-1);
       const hasReturned =
         last?.kind === "hold" && last.end === null && last.fingerprint === fingerprint && last.startedAt >= at;
-      const isBlocked = stillBlocked && acquiredAt === null && now - at < (stillBlocked.forMs ?? BLOCKED_MS_MAX);
-      return { resource, tokenRemoval, acquiredAt, hasReturned, stillBlocked: isBlocked ? stillBlocked.kinds : [] };
+      const isBlocked =
+        stillBlocked &&
+        acquiredAt === null &&
+        now - at < Math.min(stillBlocked.forMs ?? BLOCKED_MS_MAX, BLOCKED_MS_MAX);
+      return {
+        resource,
+        tokenRemoval,
+        acquiredAt,
+        hasReturned,
+        isUnfinished: isOpen(tokenRemoval),
+        stillBlocked: isBlocked ? stillBlocked.kinds : [],
+      };
     }),
   );
 }
@@ -55,13 +77,16 @@ export function summarizeActions(
       const [{ resource, tokenRemoval }] = locks;
       const { id, at, actor, reason } = tokenRemoval;
       const stillBlocked = [...new Set(locks.flatMap((lock) => lock.stillBlocked))];
-      if (now - at >= SHOWN_MS && stillBlocked.length === 0) return [];
+      const unfinished = locks.filter((lock) => lock.isUnfinished).length;
+      if (now - at >= SHOWN_MS && stillBlocked.length + unfinished === 0) return [];
       const takenAt = locks.flatMap(({ acquiredAt }) => acquiredAt ?? []);
       const firstAfterMs = Math.round(Math.min(...takenAt) - at);
       return [
         {
           ...{ id, at: toEpoch(at), actor, reason, locks: locks.length, resource, taken: takenAt.length },
           action: tokenRemoval.action === "revoke" ? "lock.revoked" : "lock.force_expired",
+          unfinished: unfinished || undefined,
+          oldKeysOnly: locks.every((lock) => lock.tokenRemoval.oldKeysOnly) || undefined,
           returned: locks.filter(({ hasReturned }) => hasReturned).length || undefined,
           stillBlocked: stillBlocked.length === 0 ? undefined : stillBlocked,
           firstAfterMs: takenAt.length > 0 && firstAfterMs > -RECORD_LATE_MS ? Math.max(0, firstAfterMs) : null,

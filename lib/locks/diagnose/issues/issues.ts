@@ -67,7 +67,7 @@ export class Issues {
         const issues = group();
         const causes = issues.slice(0, ISSUES_MAX).map((issue) => issue.describe(NAMED_MAX));
         const outcomes = [...store.holds.listActedOn()].flatMap((name) =>
-          listActionOutcomes(store.holds.listStates(name), now),
+          listActionOutcomes(store.holds.listStates(name), store.rows.all.get(name)?.states, context),
         );
         // What became of the locks on which operators have acted.
         const followed = summarizeActions(outcomes, now, (at) => toEpoch(at, context));

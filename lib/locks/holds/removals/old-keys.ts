@@ -255,6 +255,23 @@ function findUnfinished(forceExpires: readonly TokenRemoval[], key: ReadKey, now
   );
 }
 
+/** Whether a force-expire has left its key on a node, or may have on one that still cannot be read. */
+export function isUnfinished(
+  removal: TokenRemoval,
+  holds: readonly HoldState[],
+  states: readonly NodeKeyState[] | undefined,
+  context: ViewContext,
+): boolean {
+  const forceExpires = listForceExpires(holds.flatMap(({ tokenRemovals }) => tokenRemovals));
+  const resource = holds[0]?.record.resource ?? "";
+  const { missedKeys } = states === undefined ? NO_MISSED_KEYS : gatherMissedKeys(resource, holds, states, context);
+  const unread = { isRead: false, fingerprint: null, expiresAt: context.now, errorMs: 0, hasClientTag: false };
+  const mayHaveKey = (node: string): boolean =>
+    context.isSilent?.(node) === true &&
+    findUnfinished(forceExpires, completeKey({ ...unread, node }, resource, context), context.now) === removal;
+  return missedKeys?.at === removal.at || removal.nodes.some(({ node }) => mayHaveKey(node));
+}
+
 /** Keys with the value of a force-expire. `at` is the time of that action. */
 export interface MissedKeys {
   readonly fingerprint: string;

@@ -218,7 +218,7 @@ export class LockLookup {
     const statusReason = clients.records.clients.get(holder?.client.id ?? "")?.statusReason;
     const mayHaveClient = holder !== null || states.some(({ key }) => key?.clientTag);
     const notes = mayHaveClient ? [statusReason ?? [], clients.listNotes()].flat() : [];
-    const outcomes = listActionOutcomes(assessed.facts.holds, context.now);
+    const outcomes = listActionOutcomes(assessed.facts.holds, states, context);
     // Sleepers are waiters that a force-expire failed to wake.
     const hasSleepers = outcomes.some(({ stillBlocked }) => stillBlocked.includes("waiters_not_woken"));
     const showsAddresses = shownTo !== undefined && maySeeKey(shownTo, resource);

@@ -3,6 +3,7 @@ import { type AuditEntry, createHold, type HoldRecord } from "@/lib/contract";
 import { listActionOutcomes, summarizeActions } from "@/lib/locks/diagnose/issues/action-outcomes";
 import { entriesByLock, readAction } from "@/lib/locks/holds/removals/operator-actions";
 import { createState } from "@/lib/locks/holds/state";
+import type { ViewContext } from "@/lib/locks/observe/context";
 
 const AT = 1_800_000_000_000;
 
@@ -25,7 +26,8 @@ function followed(action: AuditEntry, holdsOf: Readonly<Record<string, readonly 
     const holds = holdsOf[each.target] ?? [seen(AT, "old", "unseen")];
     return listActionOutcomes(
       holds.map((hold, index) => ({ ...createState(hold), tokenRemovals: index === 0 ? tokenRemovals : [] })),
-      now,
+      undefined,
+      { now } as ViewContext,
     );
   });
   return summarizeActions(outcomes, now, (at) => at);

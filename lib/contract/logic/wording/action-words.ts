@@ -1,4 +1,7 @@
-import { ALL_KEYS, type AuditEntry, capitalize, readableKey } from "@/lib/contract";
+import { capitalize } from "../../helpers/words";
+import { ALL_KEYS } from "../../schemas/holders/trace";
+import type { AuditEntry } from "../../schemas/locks/answers";
+import { readableKey } from "../names/readable-key";
 
 interface ActionWords {
   readonly label: string;
@@ -73,7 +76,12 @@ export const ACTION_CHOICES: Readonly<Record<string, string>> = {
 };
 
 /** "Force-expired", "Acquire failed: no quorum". Unknown actions and outcomes are shown by their names. */
-export function describeAction({ action, outcome }: Pick<AuditEntry, "action" | "outcome">): string {
+export function describeAction({
+  action,
+  outcome,
+  oldKeysOnly,
+}: Pick<AuditEntry, "action" | "outcome"> & { readonly oldKeysOnly?: boolean }): string {
+  if (oldKeysOnly && outcome === "expired") return "Force-expire finished";
   const { label = action.replaceAll(/[._]/g, " "), success } = ACTIONS[action] ?? {};
   if (outcome === success?.[0]) return success[1];
   const code = outcome ?? "unknown";
@@ -86,4 +94,14 @@ export function describeTarget(action: string, target: string, resources: number
   if (action === "lock.traced" && target === ALL_KEYS) return "All keys";
   const name = action.startsWith("node.") ? `Node ${target}` : readableKey(target);
   return resources > 1 ? `${name} and ${(resources - 1).toLocaleString("en-US")} more` : name;
+}
+
+/** The actions and outcomes that are shown with a word, for a search. A missing field stands for any. */
+export function findActionsByWord(word: string): { action?: string; outcome?: string }[] {
+  const has = (text: string): boolean => text.toLowerCase().includes(word.toLowerCase());
+  const actions = Object.entries(ACTIONS).flatMap(([action, { label, success }]) => {
+    if (has(label)) return [{ action }];
+    return success !== undefined && has(success[1]) ? [{ action, outcome: success[0] }] : [];
+  });
+  return [...actions, ...[...OUTCOMES].flatMap(([outcome, text]) => (has(text) ? { outcome } : []))];
 }
