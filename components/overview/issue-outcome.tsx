@@ -11,6 +11,7 @@ const OUTCOMES = {
   revoked: { title: "Revoked: waiting for expiry", icon: ShieldBan, color: "text-risk" },
   lost: { title: "Lost: its holder may still rely on it", icon: TriangleAlert, color: "text-risk" },
   blocked: { title: "Not resolved: clients may still be blocked", icon: TriangleAlert, color: "text-risk" },
+  unfinished: { title: "Unfinished: a node was missed", icon: TriangleAlert, color: "text-risk" },
   changed: { title: "Not resolved: the issue has changed", icon: TriangleAlert, color: "text-risk" },
   unknown: { title: "Unknown: the lock cannot be read", icon: CircleQuestionMark, color: "text-unk" },
   unlisted: { title: "Issue no longer listed", icon: CircleQuestionMark, color: "text-unk" },
@@ -35,6 +36,9 @@ export function assessLockIssue(
   const isBlocked = (item: Issue["items"][number]): boolean =>
     followed.some(({ resource, stillBlocked }) => resource === item.resource && stillBlocked !== undefined);
   if (status === "blocked" || items.some(isBlocked)) return "blocked";
+  const isUnfinished = (item: Issue["items"][number]): boolean =>
+    followed.some(({ resource, unfinished }) => resource === item.resource && unfinished !== undefined);
+  if (items.some(isUnfinished)) return "unfinished";
   const isOnlyNodeIssue = status === "at_risk";
   // Only the lock on display was read; the issue's other locks may be on a failed node.
   const mayHideOthers = (issue: Issue): boolean =>

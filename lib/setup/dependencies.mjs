@@ -1,14 +1,5 @@
 import { createHash } from "node:crypto";
-import {
-  accessSync,
-  constants,
-  existsSync,
-  lstatSync,
-  readFileSync,
-  realpathSync,
-  rmSync,
-  writeFileSync,
-} from "node:fs";
+import { accessSync, constants, existsSync, lstatSync, readFileSync, realpathSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { findOnPath, runProgram } from "./children.mjs";
 import { SetupError, withProgress } from "./sentences.mjs";
@@ -42,10 +33,8 @@ export async function ensureDependencies(root, scope) {
   if (isInstalled(root, scope)) return;
   requireOwnFolder(join(root, "node_modules"));
   requireWritable(root);
-  const hasProduct = isInstalled(root, "product");
-  rmSync(join(root, STAMP), { force: true });
   // Unlike `npm ci`, this keeps the installed packages, which a running console may be using.
-  if (hasProduct)
+  if (isInstalled(root, "product"))
     await install(root, "Adding the packages for checks and tests", ["install", "--no-save", "--package-lock"]);
   else
     await install(

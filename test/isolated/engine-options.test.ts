@@ -247,7 +247,6 @@ test.each<[EntryName, unknown, string]>([
   ["compatExtend", { driftFactor: Number.NaN }, "got NaN. Using the default."],
   ["acquire", { guard: { mode: "connection" } }, "guard has no effect here. It belongs in the constructor of Redlock."],
   ["extend", { maxHoldMs: 1000 }, "maxHoldMs has no effect here."],
-  ["compatClient", { driftFactor: 0.7 }, "got 0.7. Using 0.5."],
 ])("%s keeps running with %j, and says what is wrong", async (entry, options, message) => {
   expect(await reactionTo(USES[entry], options)).toBe("warns");
   expect([...state.warnings.values()]).toEqual([expect.stringContaining(message)]);
@@ -279,6 +278,7 @@ test.each<[EntryName, unknown]>([
   ["shutdown", { graceMs: "20000" }],
   ["keepAlive", { onLost: null }],
   ["acquire", { signal: null }],
+  ["compatClient", { driftFactor: 0.7 }],
   ["guard", { maxTtlMs: "90000" }],
   ["client", Object.create({ quorum: 0 })],
 ])("%s throws for %j", async (entry, options) => {

@@ -92,7 +92,7 @@ export async function recorded<Answer>(
   if (failure === null) return answer;
   throw new AppError(
     "not_recorded",
-    `The action completed (${outcome}), but its outcome is not in the audit log yet. The console retries while it runs. ${failure.message}`,
+    `The action completed (${outcome}), but its outcome is not in the audit log yet, and is lost if this process ends first. ${failure.message}`,
     {
       details: { outcome, ...details },
       cause: failure,

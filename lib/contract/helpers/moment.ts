@@ -15,11 +15,16 @@ const FORM = "use 2026-01-31T08:00:00Z, or Unix time in seconds or milliseconds"
 export function readMoment(text: string): { readonly at: number } | { readonly problem: string } {
   const written = text.normalize("NFKC").trim();
   if (/^\d+(\.\d+)?$/.test(written)) return numberOf(written);
-  // A space may stand for the T, and for a `+` that was not percent-encoded. Zod needs the seconds before a zone.
   const iso = written
     .toUpperCase()
     .replace(/^(\S{10}) /, "$1T")
-    .replace(" ", "+")
+    .replace(",", ".")
+    .replace(/ ?(UTC|Z)$/, "Z")
+    // A space may stand for a `+` that was not percent-encoded. Zod takes only ±HH:MM, and only after seconds.
+    .replace(
+      /(?<=:[\d.]+) ?([+ -])(\d\d):?(\d\d)?$/,
+      (_, sign, hours, minutes = "00") => `${sign.trim() || "+"}${hours}:${minutes}`,
+    )
     .replace(/(T\d\d:\d\d)(?!:)/, "$1:00");
   if (DAY.safeParse(iso).success || MOMENT.safeParse(iso).success) return { at: Date.parse(iso) };
   if (/^\d{1,2}[./-]\d{1,2}[./-]\d{2,4}/.test(written)) return { problem: `ambiguous date format; ${FORM}` };

@@ -109,13 +109,16 @@ function clampTo(most: number): (value: unknown) => number | undefined {
     typeof value === "number" && !Number.isNaN(value) ? Math.min(most, Math.max(0, Math.ceil(value))) : undefined;
 }
 
+const parseDrift = numberFrom(0, DRIFT_FACTOR_MAX);
 const parseMaxTtl = integerFrom(TTL_MS_MIN, INTEGER_MAX);
 
 export const OPTIONS: Readonly<Record<string, Option>> = {
   driftFactor: {
-    parse: numberFrom(0, DRIFT_FACTOR_MAX),
+    parse: parseDrift,
     entries: { ...PER_LOCK, ...IN_COMPAT },
-    replace: (value) => (typeof value === "number" && value > DRIFT_FACTOR_MAX ? DRIFT_FACTOR_MAX : undefined),
+    // The default would give more validity than a factor that is too high, so that throws again here.
+    replace: (value, current) =>
+      typeof value === "number" && value > DRIFT_FACTOR_MAX ? parseDrift("driftFactor", value, current) : undefined,
     belongsIn: "the constructor or an acquire",
   },
   retryCount: {

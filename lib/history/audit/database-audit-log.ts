@@ -68,15 +68,18 @@ export class DatabaseAuditLog implements AuditLog {
   async append(entry: AuditEntry, spooling: Spooling = entry.phase === "intent" ? "never" : "fallback"): Promise<void> {
     if (this.#fallback === undefined) return this.#insert(entry);
     const { clock, spool, cluster } = this.#fallback;
-    if (spooling === "always") return spool.add(cluster, [entry]);
+    const retryLater = (write: () => Promise<void>) => (error: unknown) => {
+      if (entry.phase === "outcome") spool.retry(write);
+      throw error;
+    };
+    const add = (): Promise<void> => spool.add(cluster, [entry]);
+    if (spooling === "always") return add().catch(retryLater(add));
     const inserting = this.#insert(entry);
     if (spooling === "fallback") {
       if (await succeedsWithin(clock, inserting, SLOW_WRITE_MS)) return;
-      const keep = (orElse: () => Promise<void>) => spool.add(cluster, [entry]).catch(orElse);
-      return keep(() => inserting).catch((error) => {
-        if (entry.phase === "outcome") spool.retry(() => keep(() => this.#insert(entry)));
-        throw error;
-      });
+      return add()
+        .catch(() => inserting)
+        .catch(retryLater(() => add().catch(() => this.#insert(entry))));
     }
     try {
       await inserting;

@@ -20,16 +20,33 @@ const VOTING = ["admitted", "degraded"];
 
 /** The outages and node failures of a range, each with its real start and end. Where the range cuts one, more is read. */
 export async function readFailures(store: Store, lanes: Range & Pick<History, "quorum" | "nodes">, now: number) {
-  const isInRange = ({ at, until }: Period): boolean => at <= lanes.to && (until === null || until > lanes.from);
-  let read = lanes;
-  for (let marginMs = 60_000; ; marginMs *= 16) {
-    const outages = outagesIn(read).filter(isInRange);
-    const failures = nodeFailuresIn(read).filter(isInRange);
-    const isCut = ({ at, until }: Period): boolean => at === read.from || (until === null && read.to < now);
-    if (![...outages, ...failures].some(isCut)) return { outages, failures };
-    const wider = { from: lanes.from - marginMs, to: Math.max(lanes.to, Math.min(now, lanes.to + marginMs)) };
-    read = { ...wider, ...(await readTimelines(store, wider, now)) };
+  let [read, outages, failures] = [lanes, outagesIn(lanes), nodeFailuresIn(lanes)];
+  const isCut = ({ at, until }: Period): boolean => at === read.from || (until === null && read.to < now);
+  // A wider range can be coarser, so it gives only the ends that were cut.
+  const extend = <Event extends Period & { readonly isEndKnown: boolean }>(
+    event: Event,
+    wide: readonly Event[],
+  ): Event => {
+    const findAt = (time: number) =>
+      wide.find(({ at, until }) => at <= time && time < (until ?? Number.POSITIVE_INFINITY));
+    const { at } = (event.at === read.from && findAt(read.from)) || event;
+    const { until, isEndKnown } = (event.until === null && findAt(read.to)) || event;
+    return { ...event, at, until, isEndKnown };
+  };
+  for (let marginMs = 60_000; [...outages, ...failures].some(isCut); marginMs *= 16) {
+    const range = { from: lanes.from - marginMs, to: Math.max(lanes.to, Math.min(now, lanes.to + marginMs)) };
+    const wider = { ...range, ...(await readTimelines(store, range, now)) };
+    const [wideOutages, wideFailures] = [outagesIn(wider), nodeFailuresIn(wider)];
+    outages = outages.map((each) => extend(each, wideOutages));
+    failures = failures.map((each) =>
+      extend(
+        each,
+        wideFailures.filter(({ node, state }) => node === each.node && state === each.state),
+      ),
+    );
+    read = wider;
   }
+  return { outages, failures };
 }
 
 export function outagesIn({ quorum, nodes }: Pick<History, "quorum" | "nodes">): readonly Outage[] {

@@ -8,7 +8,7 @@ import { findDefaultStart } from "./default-range";
 import { readDeleted } from "./deleted";
 import { readDoubleHolders } from "./double-holders";
 import { eventsIn } from "./events";
-import { gapsIn, nodeFailuresIn, readFailures } from "./outages";
+import { gapsIn, readFailures } from "./outages";
 import { readReruns } from "./reruns";
 import { readServerEvents } from "./server-events";
 import { readStuckLocks } from "./stuck";
@@ -56,7 +56,9 @@ export async function readHistory(
   // This comes from the audit log, which everybody may see, so `maySee` does not apply.
   const freed = await readFreedLocks(store, { from, to });
   const releaseRequests = await countReleaseRequests(store, { from, to });
-  const nodeFailures = nodeFailuresIn(lanes);
+  const nodeFailures = failures.map((each) =>
+    each.until !== null && each.until > to ? { ...each, until: null } : each,
+  );
   const defaultFrom = await findDefaultStart(store, now);
   const happened = { outages, gaps, doubleHolders, serverEvents, freed, stuck, releaseRequests, nodeFailures, deleted };
   return {

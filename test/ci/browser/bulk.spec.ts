@@ -159,7 +159,7 @@ test(
     await expect(dialog.getByRole("button", { name: /^Force-expire/ })).toBeInViewport({ ratio: 1 });
     await page.keyboard.type("holder exited\n");
     await dialog.getByRole("button", { name: "Done" }).click();
-    await expect(page.getByRole("region", { name: "Outcome" })).toContainText(/^Resolved.*unfinished force-expire/);
+    await expect(page.getByRole("region", { name: "Outcome" })).toContainText(/^Unfinished.*unfinished force-expire/);
     await page.getByRole("region", { name: "Outcome" }).getByRole("button", { name: "Why" }).click();
     await expect(page.getByRole("tooltip")).toHaveText("holder exited");
     await expect(page.getByRole("link", { name: "Open lock:no-ttl" })).toBeVisible();

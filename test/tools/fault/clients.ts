@@ -233,6 +233,6 @@ function load(root: string, name: string): PeerClass {
     const module = createRequire(join(root, "package.json"))(name) as Module;
     return module.Redlock ?? module.default ?? module;
   } catch (cause) {
-    throw new Error(`${name} is not installed; run npm ci`, { cause });
+    throw new Error(`${name} is not installed; delete node_modules/.installed, and retry`, { cause });
   }
 }

@@ -34,11 +34,11 @@ describe("whether the locked packages are there", () => {
     expect(readCommands()).toEqual(["ci --workspaces=false", "install --no-save", "ci --include=dev"]);
   });
 
-  it("starts anew after an install that has failed", async () => {
+  it("keeps the product's packages if those of the tests cannot be added", async () => {
     await ensureDependencies(root, "product");
     writeFileSync(join(root, "offline"), "");
     await expect(ensureDependencies(root, "all")).rejects.toThrow("could not be installed");
-    expect(isInstalled(root, "product")).toBe(false);
+    expect([isInstalled(root, "product"), isInstalled(root, "all")]).toEqual([true, false]);
   });
 
   it("leaves the packages of another project behind a link alone", async () => {

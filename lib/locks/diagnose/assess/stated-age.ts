@@ -1,5 +1,5 @@
 // Some libraries write the time of the acquire into the lock's value. That gives the *stated age* of a hold whose start
-// the console missed. The client's clock may be wrong, so a stated age leads at most to a warning.
+// the console missed. The client's clock may be wrong, so a stated age leads at most to a warning. A search by age uses it too.
 
 import { PURPOSES } from "@/lib/contract";
 import { isHeld, type LockFacts } from "./facts";
