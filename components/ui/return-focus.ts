@@ -1,8 +1,8 @@
 import { type FocusEvent, useLayoutEffect, useRef } from "react";
 
 const ROW = "[data-row], tr, li";
-/** No fields: the page takes a focused one for typing, and suspends its shortcuts. */
-const FOCUSABLE = "a[href], button:not([disabled])";
+/** No fields, since the page suspends its shortcuts while one has the focus. No closed tabs, since the focus opens one. */
+const FOCUSABLE = "a[href], button:not([disabled], [role=tab][aria-selected=false])";
 
 /**
  * Remembers where the focus is.

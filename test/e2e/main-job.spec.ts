@@ -191,8 +191,23 @@ test("a lock held in the page is extended and released there", async () => {
   const mine = tray.getByRole("listitem").filter({ hasText: "mine:1" });
   await mine.getByRole("button", { name: "Extend" }).click();
   await until(async () => (await onNodes("PTTL", "mine:1")).every((ttl) => Number(ttl) > 400_000), "the extension");
+  await onNodes("PEXPIRE", "mine:1", "300000");
+  await mine.getByRole("link", { name: "mine:1" }).click();
+  await page.getByRole("article", { name: "mine:1" }).getByRole("button", { name: "Extend" }).click();
+  await until(async () => (await onNodes("PTTL", "mine:1")).every((ttl) => Number(ttl) > 400_000), "the second one");
   await mine.getByRole("button", { name: "Release" }).click();
   await until(async () => (await onNodes("EXISTS", "mine:1")).every((exists) => exists === "0"), "the release");
+});
+
+test("a trace that is started on the Commands tab ends there", async () => {
+  await openPage(page, `${running.url}/locks/traced:1`);
+  const tab = page.getByRole("tab", { name: "Commands" });
+  await tab.click();
+  await page.getByRole("button", { name: "Trace commands…" }).click();
+  await page.getByLabel("Duration").selectOption("2000");
+  await page.getByRole("button", { name: "Start trace" }).click();
+  await expect(tab).toBeFocused();
+  await expect(page.getByRole("tabpanel", { name: "Commands" })).toContainText("Ended");
 });
 
 test("a lock acquired on its own page is exactly that one, and its token stays on the screen though the page shows it as held", async () => {

@@ -22,7 +22,7 @@ type Props = {
   readonly onEnd: (what: string) => void;
 };
 
-const EXTENDED = {
+export const EXTENDED = {
   extended: "Extended.",
   lost: "Extend failed: the lock was lost.",
   unknown: "Extension not confirmed: too few responses. Validity is unchanged.",

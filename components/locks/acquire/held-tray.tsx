@@ -10,7 +10,7 @@ import { publishHeight } from "../../ui/publish-height";
 import { WrappingName } from "../../ui/resource-name";
 import { useWarningBeforeLeaving } from "../../ui/use-warning-before-leaving";
 import { HeldLockControls } from "./held-lock-controls";
-import { announceRelease } from "./release-button";
+import { announceOutcome } from "./release-button";
 import { type HeldState, useHeldState, useHeldStates } from "./use-held-state";
 
 const END_NOTICE_MS = 15_000;
@@ -170,7 +170,7 @@ function TrayRow({ held }: { readonly held: HeldLock }) {
         </Link>
         {held.note !== null && <span className="text-mute"> · {held.note}</span>}
       </span>
-      <HeldLockControls held={held} onEnd={(what) => announceRelease(held, what)} />
+      <HeldLockControls held={held} onEnd={(what) => announceOutcome(held, what)} />
     </li>
   );
 }

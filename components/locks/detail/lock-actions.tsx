@@ -8,7 +8,7 @@ import { Button } from "../../ui/button";
 import { openOverlay } from "../../ui/overlay";
 import { useAct } from "../../ui/use-act";
 import { AcquireButton } from "../acquire/acquire-dialog";
-import { findOwnHold, ReleaseButton } from "../acquire/release-button";
+import { ExtendButton, findOwnHold, ReleaseButton } from "../acquire/release-button";
 import { ActionMenu } from "../action-menu";
 import { ActionButton, listQuickActions } from "../quick-actions";
 import { useBlockedReason } from "../use-blocked-reason";
@@ -40,6 +40,7 @@ export function LockActions({ lock }: { readonly lock: Timed<LockDetail> }): Rea
   return (
     <>
       <div className="flex min-h-9 flex-wrap items-center gap-2 max-sm:gap-x-1">
+        {own !== undefined && !own.isReleasing && <ExtendButton held={own} />}
         {own !== undefined && <ReleaseButton held={own} look="primary" />}
         {lock.ownedByConsole?.keepAlive === true && own === undefined && (
           <Button disabledReason={blocked ?? (releasing.isBusy ? "in progress" : null)} onClick={release}>
