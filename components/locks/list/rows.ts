@@ -28,7 +28,8 @@ export interface RowProps {
   readonly gone: Gone | undefined;
 
   readonly isSelected: boolean;
-  readonly onToggle: (lock: LockState) => void;
+  /** Null while all matches are selected, because the action then goes by the search. */
+  readonly onToggle: ((lock: LockState) => void) | null;
 }
 
 export const GONE_WORDS: Readonly<Record<Gone, string>> = {
@@ -41,14 +42,14 @@ export const GONE_WORDS: Readonly<Record<Gone, string>> = {
 /** The properties of a row on the Locks page. */
 export function toRowProps({ gone, selection }: RowsProps, index: number, lock: Timed<LockState>): RowProps {
   const { id } = lock;
-  const { items, toggle } = selection;
+  const { items, toggle, matchesOf } = selection;
   return {
     index,
     lock,
     gone: gone.get(id),
 
     isSelected: items.has(id),
-    onToggle: toggle,
+    onToggle: matchesOf === undefined ? toggle : null,
   };
 }
 

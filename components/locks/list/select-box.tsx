@@ -7,14 +7,19 @@ type RowProps = {
   readonly lock: LockState;
   readonly isGone: boolean;
   readonly isSelected: boolean;
-  readonly onToggle: (lock: LockState) => void;
+  readonly onToggle: ((lock: LockState) => void) | null;
 };
+
+const ALL_SELECTED = "all matches are selected; to leave out a lock, add -NAME to the search";
 
 /** Selects one row. If that is not possible, the checkbox stays in the tab order and says why. */
 export function SelectRow({ lock, isGone, isSelected, onToggle }: RowProps) {
-  const because = isGone ? "no longer listed" : unselectableBecause(lock);
-  const isDisabled = because !== null && !isSelected;
-  const { listeners, tooltip } = useDisabledReason(isDisabled ? `Cannot be selected: ${because}` : null);
+  const unselectable = isSelected ? null : isGone ? "no longer listed" : unselectableBecause(lock);
+  const because = unselectable ?? (onToggle === null ? ALL_SELECTED : null);
+  const isDisabled = because !== null;
+  const { listeners, tooltip } = useDisabledReason(
+    because && `Cannot be ${isSelected ? "deselected" : "selected"}: ${because}`,
+  );
   return (
     <label className={targetLook(isDisabled)}>
       <input
@@ -31,7 +36,7 @@ export function SelectRow({ lock, isGone, isSelected, onToggle }: RowProps) {
             : `Select ${readableKey(lock.resource)}`
         }
         checked={isSelected}
-        onChange={() => !isDisabled && onToggle(lock)}
+        onChange={() => !isDisabled && onToggle?.(lock)}
       />
       {tooltip}
     </label>

@@ -46,7 +46,7 @@ describe("selecting all of a list", { timeout: 20_000 }, () => {
     await userEvent.click(await screen.findByText("Select all 501 matches"));
     await userEvent.keyboard("{Enter}");
     expect((await screen.findByLabelText<HTMLInputElement>("499 stuck", {}, { timeout: 10_000 })).checked).toBe(true);
-    expect(screen.getByText("orders:* (499)")).toBeTruthy();
+    expect(screen.getByLabelText("499 stuck").parentElement?.textContent).toBe("499 stuckorders:*");
     expect(screen.getByText("Skipped: 1 cannot be told from a later hold")).toBeTruthy();
     expect(screen.getByText(/eu spared no lock/)).toBeTruthy();
     await userEvent.click(screen.getByText("holder crashed"));
@@ -127,13 +127,12 @@ describe("selecting all of a list", { timeout: 20_000 }, () => {
     expect(screen.queryByText(/may have a prefix/)).toBeNull();
   });
 
-  it("gives up all matches when a row is deselected or the search changes", async () => {
+  it("keeps all matches when a row is clicked, and gives them up when the search changes", async () => {
     open(listMatches);
     await userEvent.click(await screen.findByLabelText("Select all"));
     await userEvent.click(await screen.findByText("Select all 501 matches"));
-    await userEvent.click(screen.getByLabelText("Select orders:002"));
-    expect(screen.getByText(/selected$/).textContent).toBe("4 selected");
-    await userEvent.click(screen.getByText("Select all 501 matches"));
+    await userEvent.click(screen.getByLabelText(/^Select orders:002 .*add -NAME to the search/));
+    expect(screen.getByText(/matches selected$/).textContent).toBe("All 501 matches selected");
     await userEvent.type(screen.getByLabelText("Search locks"), "o");
     await waitFor(() => expect(screen.queryByText(/selected$/)).toBeNull());
   });

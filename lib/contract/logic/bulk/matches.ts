@@ -241,7 +241,7 @@ export function describeHolds({ status, count, families }: Omit<StatusGroup, "is
   const format = (holds: number): string => holds.toLocaleString("en-US");
   const named = families
     .slice(0, NAMED_FAMILIES_MAX)
-    .map((each) => `${readableKey(each.family)} (${format(each.count)})`);
+    .map((each) => readableKey(each.family) + (families.length > 1 ? ` (${format(each.count)})` : ""));
   const rest = families.length > named.length ? ` and ${families.length - named.length} more` : "";
   return { label: `${format(count)} ${LOCK_STATUS_LABELS[status]}`, hint: named.join(", ") + rest };
 }
