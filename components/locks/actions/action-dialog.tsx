@@ -11,7 +11,7 @@ import { useAct } from "../../ui/use-act";
 import { OutdatedValueWarnings } from "../outdated-value";
 import { ActionForm } from "./action-form";
 import { ActionResult } from "./action-result";
-import { ACTIONS, isApplied, isOverridable, labelKeysPreview } from "./outcomes";
+import { ACTIONS, isOverridable, labelKeysPreview } from "./outcomes";
 import { Progress } from "./progress";
 import { explainWait, listNextTargets } from "./targets";
 import { useActionRun } from "./use-action-run";
@@ -74,11 +74,11 @@ export function ActionDialog(props: Props): ReactNode {
   );
   const hasChanged = only !== undefined && latest?.outcome === "changed";
   const { finish, retry: retryable, unclear } = listNextTargets(verb, results ?? []);
-  const targetCount =
-    step.kind === "running" ? step.total : step.kind === "loading" ? 0 : step.preview.filter(isApplied).length;
   const cluster = useCluster().data;
   const isProduction = cluster?.environment === "production";
   const isListIncomplete = items.length > 1 && cluster !== undefined && mayLackLocks(cluster);
+  // The button has the number, unless it finishes a force-expire.
+  const locks = isFinishing ? countOf(items.length, "lock") : "these locks";
   return (
     <Dialog
       // A typed confirmation needs room beside the reason.
@@ -86,7 +86,7 @@ export function ActionDialog(props: Props): ReactNode {
       title={
         <>
           {isFinishing ? "Finish the force-expire of" : ACTIONS[verb].label}{" "}
-          {resource === undefined ? countOf(targetCount || items.length, "lock") : <ResourceName name={resource} />}
+          {resource === undefined ? locks : <ResourceName name={resource} />}
         </>
       }
       description={isFinishing ? "Deletes only the keys that it missed." : ACTIONS[verb].description}

@@ -9,7 +9,7 @@ import { ConnectionLine, findSharedWarnings, listWarnings } from "./cautions";
 import { keepButtonsInPlace } from "./keep-buttons";
 import { LocksTable } from "./locks-table";
 import { NodeResults } from "./node-results";
-import { ACTIONS, confirmationFor, isApplied, listNodes, OUTCOME_LOOKS } from "./outcomes";
+import { ACTIONS, confirmationFor, isApplied, listNodes } from "./outcomes";
 import { PreviewNotice } from "./preview-notice";
 import { Situation } from "./situation";
 
@@ -88,7 +88,7 @@ export function ActionForm({
       <div ref={only && keepButtonsInPlace} className={only ? "flex flex-col gap-3" : BULK_BODY}>
         <PreviewNotice preview={preview}>{newPreview}</PreviewNotice>
         <Situation reports={targets} isInDoubt={isInDoubt} />
-        {only === undefined && <BulkPreview verb={verb} preview={preview} />}
+        {only === undefined && <BulkPreview preview={preview} />}
         {only && isApplied(only) && !isInDoubt && <NodeResults report={only} />}
         {only?.answer && isApplied(only) && only.answer.situation?.kind !== "old_keys" && (
           <ConnectionLine answer={only.answer} />
@@ -106,7 +106,7 @@ export function ActionForm({
   );
 }
 
-export function BulkPreview({ verb, preview }: Pick<Props, "verb" | "preview">): ReactNode {
+export function BulkPreview({ preview }: Pick<Props, "preview">): ReactNode {
   const targets = preview.filter(isApplied);
   const skipped = preview.filter((report) => !isApplied(report));
   const countWarnings = ({ answer }: BulkReport): number => (answer === null ? 0 : listWarnings(answer).length);
@@ -117,17 +117,7 @@ export function BulkPreview({ verb, preview }: Pick<Props, "verb" | "preview">):
   const [red, others] = [sorted.filter(isRed), sorted.filter((report) => !isRed(report))];
   const only = targets.length === 1 ? targets[0]?.answer : null;
   const stated = only ? listWarnings(only) : [...findSharedWarnings(targets).keys()];
-  return (
-    <>
-      <p className="flex flex-wrap gap-x-4">
-        <b>
-          {targets.length.toLocaleString("en-US")} {OUTCOME_LOOKS[verb === "revoke" ? "revoked" : "expired"].will}
-        </b>
-        {skipped.length > 0 && <span>{skipped.length.toLocaleString("en-US")} skipped</span>}
-      </p>
-      <LocksTable stated={stated} reports={[...red, ...skipped, ...others]} isPreview />
-    </>
-  );
+  return <LocksTable stated={stated} reports={[...red, ...skipped, ...others]} isPreview />;
 }
 
 function isRed({ answer }: BulkReport): boolean {

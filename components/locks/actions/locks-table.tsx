@@ -14,81 +14,100 @@ type Props = {
   readonly stated?: readonly string[];
 };
 
-export function LocksTable({ reports, isPreview = false, stated = [] }: Props) {
-  const caption = isPreview ? "Preview per lock" : "Result per lock";
-  return (
-    <section
-      aria-label={caption}
-      // biome-ignore lint/a11y/noNoninteractiveTabindex: a scrollable region without controls is reached by the keyboard only so.
-      tabIndex={0}
-      className="max-h-80 min-h-12 overflow-y-auto rounded-lg border border-line text-[13px] leading-[18px] sm:max-h-[clamp(18rem,100dvh-31rem,28rem)] [&_:is(td,th)]:py-0.5"
-    >
-      <Paged items={reports} what="locks">
-        {(page) => (
-          <Table isFixed caption={caption}>
-            <thead className="sticky top-0 bg-raised">
-              <tr>
-                <ColumnHead className="w-2/5 sm:w-1/3">Lock</ColumnHead>
-                <ColumnHead className={`max-sm:hidden ${isPreview ? "w-1/4" : "w-22"}`}>
-                  {isPreview ? "Holder" : "Holder ID"}
-                </ColumnHead>
-                <ColumnHead>{isPreview ? "Preview" : "Result"}</ColumnHead>
-              </tr>
-            </thead>
-            <tbody>
-              {page.map((report) => (
-                <Row key={report.item.id} report={report} isPreview={isPreview} stated={stated} />
-              ))}
-            </tbody>
-          </Table>
-        )}
-      </Paged>
-    </section>
-  );
+/** What a row says about its lock. A part that is stated above the table is empty. */
+type Facts = Readonly<Record<"holder" | "state" | "detail", string>>;
+
+function describe(report: BulkReport, isPreview: boolean): Facts {
+  const situation = report.answer?.situation;
+  const look = OUTCOME_LOOKS[report.outcome];
+  const facts = { holder: situation?.holder ?? "", detail: detailOf(report) };
+  if (isApplied(report) && report.isInDoubt) return { ...facts, state: "may be a new hold" };
+  const labels = isApplied(report) && situation && listStatements(situation).map(({ label }) => label);
+  return { ...facts, state: labels ? labels.join(", ") : isPreview ? look.will : look.did };
 }
 
-function Row({ report, isPreview, stated }: { readonly report: BulkReport } & Required<Omit<Props, "reports">>) {
-  const { item, outcome, answer } = report;
-  const look = OUTCOME_LOOKS[outcome];
-  const detail = detailOf(report);
-  const situation = answer?.situation;
+function getColor(report: BulkReport, isPreview: boolean): string {
+  const situation = report.answer?.situation;
+  if (!isApplied(report) || !(isPreview || situation)) return `font-semibold ${OUTCOME_LOOKS[report.outcome].color}`;
+  if (report.isInDoubt) return "font-semibold text-risk";
+  return situation?.tone === "danger" ? "font-semibold text-bad" : "";
+}
+
+/** One row for each lock. A preview says once what all of its targets share. */
+export function LocksTable({ reports, isPreview = false, stated = [] }: Props) {
+  const caption = isPreview ? "Preview per lock" : "Result per lock";
+  const targets = isPreview ? reports.filter(isApplied).map((report) => describe(report, true)) : [];
+  const getShared = (part: keyof Facts): string =>
+    targets.length > 1 && targets.every((each) => each[part] === targets[0]?.[part]) ? (targets[0]?.[part] ?? "") : "";
+  const shared = { holder: getShared("holder"), state: getShared("state"), detail: getShared("detail") };
+  const rows = reports.map((report) => {
+    const facts = describe(report, isPreview);
+    const own = (part: keyof Facts): string => (isApplied(report) && shared[part] !== "" ? "" : facts[part]);
+    const all = isPreview && report.answer !== null ? listWarnings(report.answer) : [];
+    const warnings = all.filter((text) => !stated.includes(text));
+    return { report, holder: own("holder"), state: own("state"), detail: own("detail"), warnings };
+  });
+  const hasHolder = rows.some(({ holder }) => holder !== "");
+  const hasText = rows.some(({ state, detail, warnings }) => state || detail || warnings.length > 0);
+  const skipped = isPreview ? reports.length - targets.length : 0;
+  const common = [shared.holder && `held by ${shared.holder}`, shared.state, shared.detail].filter(Boolean);
   return (
-    <tr className="border-line border-b align-top last:border-b-0">
-      <th scope="row" aria-label={readableKey(item.resource)} className="px-2.5 text-left align-top font-normal">
-        <ShortName name={item.resource} />
-      </th>
-      <Cell className="align-top max-sm:hidden">
-        {situation?.holder ? (
-          <bdi className="block truncate">{situation.holder}</bdi>
-        ) : (
-          <code className="text-[12.5px] text-mute">{item.fingerprint}</code>
-        )}
-      </Cell>
-      <Cell isWrapping className="align-top">
-        {report.isInDoubt && isApplied(report) ? (
-          <span className="font-semibold text-risk">may be a new hold</span>
-        ) : situation && isApplied(report) ? (
-          <span className={situation.tone === "danger" ? "font-semibold text-bad" : undefined}>
-            {listStatements(situation)
-              .map(({ label }) => label)
-              .join(", ")}
-          </span>
-        ) : (
-          <span className={`font-semibold ${isPreview && isApplied(report) ? "text-ink" : look.color}`}>
-            {isPreview ? look.will : look.did}
-          </span>
-        )}
-        {detail !== "" && <span className="text-mute"> · {detail}</span>}
-        {isPreview &&
-          answer !== null &&
-          listWarnings(answer)
-            .filter((text) => !stated.includes(text))
-            .map((text) => (
-              <p key={text} className="wrap-anywhere text-[13px] text-risk">
-                {text}
-              </p>
-            ))}
-      </Cell>
-    </tr>
+    <>
+      <p className="wrap-anywhere flex flex-wrap gap-x-4 empty:hidden">
+        {skipped > 0 && <b>{skipped.toLocaleString("en-US")} skipped</b>}
+        {common.length > 0 && <bdi>{`Each ${skipped > 0 ? "other " : ""}lock: ${common.join(" · ")}`}</bdi>}
+      </p>
+      <section
+        aria-label={caption}
+        // biome-ignore lint/a11y/noNoninteractiveTabindex: a scrollable region without controls is reached by the keyboard only so.
+        tabIndex={0}
+        className="max-h-80 min-h-12 overflow-y-auto rounded-lg border border-line text-[13px] leading-[18px] sm:max-h-[clamp(18rem,100dvh-31rem,28rem)] [&_:is(td,th)]:py-0.5 [&_td]:align-top"
+      >
+        <Paged items={rows} what="locks">
+          {(page) => (
+            <Table isFixed caption={caption}>
+              <thead className="sticky top-0 bg-raised">
+                <tr>
+                  <ColumnHead className={hasText ? "w-2/5 sm:w-1/3" : ""}>Lock</ColumnHead>
+                  {hasHolder && (
+                    <ColumnHead className={hasText ? "w-1/4 max-sm:hidden" : "max-sm:hidden"}>Holder</ColumnHead>
+                  )}
+                  {hasText && <ColumnHead>{isPreview ? "Preview" : "Result"}</ColumnHead>}
+                </tr>
+              </thead>
+              <tbody>
+                {page.map(({ report, holder, state, detail, warnings }) => (
+                  <tr key={report.item.id} className="border-line border-b last:border-b-0">
+                    <th
+                      scope="row"
+                      aria-label={readableKey(report.item.resource)}
+                      className="px-2.5 text-left align-top font-normal"
+                    >
+                      <ShortName name={report.item.resource} />
+                    </th>
+                    {hasHolder && (
+                      <Cell className="max-sm:hidden">
+                        <bdi className="block truncate">{holder}</bdi>
+                      </Cell>
+                    )}
+                    {hasText && (
+                      <Cell isWrapping>
+                        <span className={getColor(report, isPreview)}>{state}</span>
+                        <span className="text-mute">{state && detail ? ` · ${detail}` : detail}</span>
+                        {warnings.map((text) => (
+                          <p key={text} className="wrap-anywhere text-risk">
+                            {text}
+                          </p>
+                        ))}
+                      </Cell>
+                    )}
+                  </tr>
+                ))}
+              </tbody>
+            </Table>
+          )}
+        </Paged>
+      </section>
+    </>
   );
 }

@@ -72,9 +72,9 @@ function MatchesForm({ verb, preview, confirm }: FormProps): ReactNode {
       onAct={(reason) => confirm(plan, reason)}
     >
       <p>
-        <b>{countOf(preview.matches.length, "matching lock")}.</b> Only stuck holds are included, unless you choose
-        others. A hold that {!includesUnverifiable && "begins after this preview, or "}changes to a status that is not
-        included{!includesUnverifiable && ","} is left alone.
+        Only stuck holds are included, unless you choose others. A hold that{" "}
+        {!includesUnverifiable && "begins after this preview, or "}changes to a status that is not included
+        {!includesUnverifiable && ","} is left alone.
       </p>
       {statuses.length > 0 && targets.length === 0 && (
         <p className="font-semibold">No hold is included yet. To {verb} these locks, include them here:</p>
@@ -120,7 +120,7 @@ function MatchesForm({ verb, preview, confirm }: FormProps): ReactNode {
         </p>
       ))}
       <Situation reports={reports} />
-      {reports.length > 0 && <BulkPreview verb={verb} preview={reports} />}
+      {reports.length > 0 && <BulkPreview preview={reports} />}
     </ReasonedForm>
   );
 }

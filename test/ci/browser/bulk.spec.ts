@@ -63,7 +63,7 @@ async function open(...resources: string[]): Promise<Locator> {
 test("two of three selected locks are gone on all nodes after count and reason, the third is untouched", async () => {
   await setOnAllNodes("bulk:1", "bulk:2", "bulk:3");
   const dialog = await open("bulk:1", "bulk:2");
-  await expect(dialog).toContainText(/2 will be force-expired/);
+  await expect(dialog).toContainText(/Each lock: .*delete on 5 nodes/);
   // The dry run deletes nothing.
   expect(await onNodes("EXISTS", "bulk:1", "bulk:2", "bulk:3")).toEqual(Array(5).fill("3"));
   await expectNoViolations(page);

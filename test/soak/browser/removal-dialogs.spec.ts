@@ -175,5 +175,5 @@ test("a bulk preview of sessions leads with the data warning", async ({ page }) 
   await expect(rows).toHaveCount(3);
   for (const row of await rows.all()) await row.getByRole("checkbox").check();
   await page.getByRole("button", { name: "Force-expire…", exact: true }).last().click();
-  await expect(firstLine(page.getByRole("dialog"))).toContainText("3 of these 3 keys may not be locks.");
+  await expect(firstLine(page.getByRole("dialog"))).toContainText("These keys may not be locks.");
 });

@@ -97,10 +97,10 @@ it("a bulk preview drops a lock whose holder changes, and never takes it back", 
   await waitFor(() => expect(posts().at(-1)?.body.items).toHaveLength(2));
 });
 
-it("a bulk preview lists a changed lock first, and its title counts the others", async () => {
+it("a bulk preview lists a changed lock first, and its button counts the others", async () => {
   open({ dry: { "orders:3": "lock_changed" } });
   const dialog = await choose("orders:1", "orders:2", "orders:3");
-  await dialog.findByRole("heading", { name: "Force-expire 2 locks" });
+  await dialog.findByRole("button", { name: /^Force-expire 2/ });
   expect(dialog.getAllByRole("row", { name: /orders:/ })[0]?.textContent).toContain("orders:3");
 });
 
@@ -174,8 +174,8 @@ describe("force-expiring a selection", () => {
   it("runs dry first, asks for count and reason, and acts on the tokens that were selected", async () => {
     const posts = open();
     const dialog = await choose("orders:1", "orders:2");
-    await dialog.findByText("2 will be force-expired");
-    expect(dialog.getAllByText(/delete on 5 nodes/)).toHaveLength(2);
+    await dialog.findByText("Each lock: will be force-expired · delete on 5 nodes");
+    expect(dialog.getByRole("table").querySelector("tbody")?.textContent).toBe("orders:1orders:2");
     const button = dialog.getByRole("button", { name: /^Force-expire 2/ });
     await userEvent.type(dialog.getByLabelText("Reason"), "worker crashed");
     await userEvent.click(button);

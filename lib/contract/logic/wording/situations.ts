@@ -1,6 +1,7 @@
 // What the dialogs and the command line show of the situations in a preview.
 
 import { groupedBy } from "../../helpers/maps";
+import { capitalize } from "../../helpers/words";
 import type { ServerFinding } from "../../schemas/cluster/servers";
 import { type RemovalSituation, SITUATION_KINDS, type SituationStatement } from "../../schemas/locks/situation";
 
@@ -10,7 +11,7 @@ type Line = Pick<SituationStatement, "kind" | "tone" | "fact" | "check">;
 /** The situation already says what these warnings say. */
 const STATED_WARNINGS: readonly string[] = ["may_not_be_lock", "connection_open"];
 
-/** Each gets the number of locks, as in "2 of these 13", and whether that number is one. */
+/** Each gets the number of locks, as in "2 of these 13" or "these", and whether that number is one. */
 const COUNTED: Readonly<Record<Kind, (share: string, isOne: boolean) => string>> = {
   may_be_data: (share) => `${share} keys may not be locks.`,
   no_quorum: (share) => `No quorum: too few nodes can be reached for ${share} locks.`,
@@ -75,12 +76,13 @@ export function summarizeSituations(situations: readonly RemovalSituation[]): re
   const lines = SITUATION_KINDS.flatMap((kind): Line[] => {
     const own = byKind.get(kind);
     if (own === undefined) return [];
-    const share = `${own.length.toLocaleString("en-US")} of these ${total}`;
+    const share =
+      own.length === situations.length ? "these" : `${own.length.toLocaleString("en-US")} of these ${total}`;
     return [
       {
         kind,
         tone: (own.find(({ tone }) => tone !== "neutral") ?? own[0]).tone,
-        fact: COUNTED[kind](share, own.length === 1),
+        fact: capitalize(COUNTED[kind](share, own.length === 1)),
         check: CONSEQUENCES[kind] ?? null,
       },
     ];
