@@ -51,9 +51,12 @@ export function RunView({ run, scenario, seen, next }: Props) {
         />
       )}
       <div className="mt-3 grid gap-4">
-        <LabScene run={run} atMs={atMs} />
+        {run.scenario === "sandbox" && isRunOn(run) ? (
+          <SandboxPanel run={run} atMs={atMs} blocked={whyNotDriver(seen)} />
+        ) : (
+          <LabScene run={run} atMs={atMs} />
+        )}
         <PlaybackBar run={run} playback={playback} />
-        {run.scenario === "sandbox" && isRunOn(run) && <SandboxPanel run={run} blocked={whyNotDriver(seen)} />}
         <LabPicture run={shown} events={run.events} axis={axisOf(firstOf(run), edgeMs, isRunOn(run))} />
       </div>
       <Legend />

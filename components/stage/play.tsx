@@ -188,8 +188,11 @@ function Sandbox({ run, seen }: { readonly run: LabRun; readonly seen: LabSeen }
   return (
     <>
       <Headline text={narration ?? stateWords(run)} />
-      <LabScene run={run} atMs={atMs} />
-      {isRunOn(run) && <SandboxPanel run={run} blocked={whyNotDriver(seen)} />}
+      {isRunOn(run) ? (
+        <SandboxPanel run={run} atMs={atMs} blocked={whyNotDriver(seen)} />
+      ) : (
+        <LabScene run={run} atMs={atMs} />
+      )}
     </>
   );
 }

@@ -12,16 +12,20 @@ const NARROW_CLIENTS_MAX = 4;
 /** Longer node names go above the disc, characters. */
 const DISC_NAME_MAX = 6;
 
+/** The node or client that is chosen, by its ID. */
+export type DiagramChoice = { readonly id: string | undefined; readonly onChoose: (id: string) => void };
+
 type Props = {
   readonly diagram: Diagram;
   /** Makes the nodes buttons, each marked with its number key. */
   readonly onNode?: ((node: string, isPause: boolean) => void) | undefined;
   readonly nodeHint?: string | undefined;
   readonly renderAction?: (client: string) => ReactNode;
+  readonly choice?: DiagramChoice | undefined;
 };
 
 /** Nodes, clients and protected resources in three rows. */
-export function QuorumDiagram({ diagram, onNode, nodeHint, renderAction }: Props): ReactNode {
+export function QuorumDiagram({ diagram, onNode, nodeHint, renderAction, choice }: Props): ReactNode {
   const { nodes, clients, resources, quorum } = diagram;
   const votes = clients.flatMap((client) =>
     nodes.flatMap((node): Wire[] => {
@@ -60,7 +64,7 @@ export function QuorumDiagram({ diagram, onNode, nodeHint, renderAction }: Props
             <li key={node.id}>
               <Notes notes={node.notes} />
               {node.name.length > DISC_NAME_MAX && <b className="wrap-anywhere">{node.name}</b>}
-              <Disc node={node} digit={index + 1} onNode={onNode} nodeHint={nodeHint} />
+              <Disc node={node} digit={index + 1} onNode={onNode} nodeHint={nodeHint} choice={choice} />
             </li>
           ))}
         </ul>
@@ -68,7 +72,7 @@ export function QuorumDiagram({ diagram, onNode, nodeHint, renderAction }: Props
       <Wires wires={votes} markAt={0.13} />
       <ul aria-label="Clients" className={styles.row}>
         {clients.map((client) => (
-          <Client key={client.id} client={client} action={renderAction?.(client.id)} />
+          <Client key={client.id} client={client} action={renderAction?.(client.id)} choice={choice} />
         ))}
       </ul>
       <Wires wires={accesses} markAt={0.78} />
@@ -114,9 +118,9 @@ function Tally({ lock, nodes, quorum }: Pick<Diagram, "lock" | "nodes"> & { read
   );
 }
 
-type DiscProps = Pick<Props, "onNode" | "nodeHint"> & { readonly node: DiagramNode; readonly digit: number };
+type DiscProps = Omit<Props, "diagram" | "renderAction"> & { readonly node: DiagramNode; readonly digit: number };
 
-function Disc({ node, digit, onNode, nodeHint }: DiscProps): ReactNode {
+function Disc({ node, digit, onNode, nodeHint, choice }: DiscProps): ReactNode {
   const { id, name, state, status, key } = node;
   const isHolding = state === "up" && key !== null;
   const [first, second] = isHolding ? [key.owner, key.ttl] : [status, key?.owner];
@@ -129,6 +133,7 @@ function Disc({ node, digit, onNode, nodeHint }: DiscProps): ReactNode {
         </strong>
       )}{" "}
       <b data-long={first.length > 7 || undefined}>{first}</b> <span>{second}</span>
+      {renderChoice(choice, id, `Node ${name}`)}
     </>
   );
   if (onNode === undefined) return <div {...look}>{content}</div>;
@@ -146,7 +151,14 @@ function Disc({ node, digit, onNode, nodeHint }: DiscProps): ReactNode {
   );
 }
 
-function Client({ client, action }: { readonly client: DiagramClient; readonly action: ReactNode }): ReactNode {
+function renderChoice(choice: Props["choice"], id: string, label: string): ReactNode {
+  const state = { "aria-label": label, "aria-pressed": id === choice?.id };
+  return choice && <button type="button" {...state} className={styles.choice} onClick={() => choice.onChoose(id)} />;
+}
+
+type ClientProps = Pick<Props, "choice"> & { readonly client: DiagramClient; readonly action: ReactNode };
+
+function Client({ client, action, choice }: ClientProps): ReactNode {
   const { id, process, status, notes, links, votes, validityShare } = client;
   const faults: Label[] = links.length === 0 ? [] : [{ text: `Links: ${linkWords(links)}`, tone: "risk" }];
   const replies = votes.filter(({ tone }) => tone !== "asked").map(({ node, kind }) => `${node} ${kind}`);
@@ -160,7 +172,7 @@ function Client({ client, action }: { readonly client: DiagramClient; readonly a
         <Notes notes={[...notes, ...faults]} />
         {replies.length > 0 && <p className="sr-only">Votes: {replies.join(", ")}</p>}
       </div>
-      {action}
+      {action ?? renderChoice(choice, id, labClientName(id))}
       <i aria-hidden className={styles.validity} style={{ transform: `scaleX(${validityShare})` }} />
     </li>
   );

@@ -23,13 +23,10 @@ const SLOW_FSYNC_MS = 500;
 export const RUN_ACTS: readonly Act[] = [
   { label: "Add client without guard", body: { on: "entrance", isGuarded: false } },
   { label: "Add client with guard", body: { on: "entrance", isGuarded: true } },
-  { label: "Clear all faults", body: { on: "run", act: "heal" } },
-  { label: "End and check", body: { on: "run", act: "end" } },
-];
-
-export const LOCK_ACTS: readonly Act[] = [
   { label: "Force-expire", body: { on: "lock", act: "force-expire" } },
   { label: "Revoke", body: { on: "lock", act: "revoke" } },
+  { label: "Clear all faults", body: { on: "run", act: "heal" } },
+  { label: "End and check", body: { on: "run", act: "end" } },
 ];
 
 /** Commands for a node in its state. @param hasShim real clock faults and slow disks are possible */
@@ -65,8 +62,9 @@ function diskAct(node: string, isSlow: boolean): Act {
   };
 }
 
-/** Commands for a client that is not killed. */
+/** Commands for a client in its state. */
 export function clientActs({ name: client, process }: SceneClient): readonly Act[] {
+  if (process === "killed") return [];
   const act = process === "paused" ? "resume" : "pause";
   return [
     { label: act === "resume" ? "Resume" : "Pause", body: { on: "client", client, act } },

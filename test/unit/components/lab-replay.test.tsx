@@ -128,9 +128,11 @@ describe("the sandbox", () => {
   it("does to any node and client what is clicked, and says what was done", async () => {
     const { seen } = await openLab({ run, search });
     const sandbox = within(await screen.findByRole("region", { name: "Commands" }));
-    await userEvent.click(within(sandbox.getByRole("group", { name: "node a" })).getByRole("button", { name: "Kill" }));
+    await userEvent.click(within(sandbox.getByRole("group", { name: "Node a" })).getByRole("button", { name: "Kill" }));
     expect(await sandbox.findByText("Node a was killed.")).toBeTruthy();
-    await userEvent.click(sandbox.getAllByRole("button", { name: "Block responses" })[1] ?? document.body);
+    await userEvent.click(screen.getByRole("button", { name: "Bob" }));
+    expect(sandbox.queryByRole("group", { name: "Node a" })).toBeNull();
+    await userEvent.click(sandbox.getByRole("button", { name: "Block responses" }));
     const commands = seen.filter(({ path }) => path === "/lab/runs/r1/commands").map(({ body }) => body);
     expect(commands).toEqual([
       { on: "node", node: "a", act: "kill" },
@@ -150,13 +152,14 @@ describe("the sandbox", () => {
     ];
     await openLab({ run: { ...run, events }, search });
     const sandbox = within(await screen.findByRole("region", { name: "Commands" }));
-    const labels = (name: string) =>
-      within(sandbox.getByRole("group", { name }))
-        .getAllByRole("button")
-        .map(({ textContent }) => textContent);
-    expect(labels("node a")).toEqual(["Start empty", "Start with data"]);
-    expect(sandbox.queryByRole("group", { name: "Alice" })).toBeNull();
-    expect(labels("Bob").slice(0, 2)).toEqual(["Resume", "Kill"]);
+    const labels = async (name: string) => {
+      await userEvent.click(screen.getByRole("button", { name }));
+      const buttons = within(sandbox.getByRole("group", { name })).queryAllByRole("button");
+      return buttons.map(({ textContent }) => textContent);
+    };
+    expect(await labels("Node a")).toEqual(["Start empty", "Start with data"]);
+    expect(await labels("Alice")).toEqual([]);
+    expect((await labels("Bob")).slice(0, 2)).toEqual(["Resume", "Kill"]);
   });
 
   it("says of each control whether what it does is real", async () => {
