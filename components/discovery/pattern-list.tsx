@@ -20,7 +20,7 @@ export function PatternList({ rows, moreGroups }: Props): ReactNode {
     (own?.order.indexOf(pattern) ?? -1) + 1 || Number.MAX_SAFE_INTEGER;
   const shown = rows.toSorted((a, b) => placeOf(a) - placeOf(b));
   const order = shown.map(({ pattern }) => pattern);
-  const selected = shown.filter(({ pattern, isLikely }) => own?.chosen.includes(pattern) ?? isLikely);
+  const selected = shown.filter(({ pattern, likelihood }) => own?.chosen.includes(pattern) ?? likelihood === "likely");
   const chosen = [...new Set(selected.map(({ pattern }) => pattern))];
   const choose = (patterns: readonly string[]): void => setOwn({ order, chosen: patterns });
   const { isBusy, act } = useAct();
@@ -30,20 +30,29 @@ export function PatternList({ rows, moreGroups }: Props): ReactNode {
     choose(chosen);
     act(() => markPatterns(chosen, kind));
   };
+  const data = shown.filter(({ likelihood }) => likelihood === "data");
+  const others = shown.filter(({ likelihood }) => likelihood !== "data");
+  const toItem = (group: PatternRow): ReactNode => (
+    <Pattern
+      key={group.id}
+      group={group}
+      isChosen={chosen.includes(group.pattern)}
+      onChoose={(isOn) => choose(isOn ? [...chosen, group.pattern] : chosen.filter((each) => each !== group.pattern))}
+    />
+  );
   return (
     <>
       <ul aria-label="Families" className="mt-1 divide-y divide-line">
-        {shown.map((group) => (
-          <Pattern
-            key={group.id}
-            group={group}
-            isChosen={chosen.includes(group.pattern)}
-            onChoose={(isOn) =>
-              choose(isOn ? [...chosen, group.pattern] : chosen.filter((each) => each !== group.pattern))
-            }
-          />
-        ))}
+        {others.map(toItem)}
       </ul>
+      {data.length > 0 && (
+        <details>
+          <summary className="cursor-pointer py-2 text-mute">Probably data: {countOf(data.length, "family")}</summary>
+          <ul aria-label="Probably data" className="divide-y divide-line">
+            {data.map(toItem)}
+          </ul>
+        </details>
+      )}
       {moreGroups > 0 && <p className="pb-2 text-mute">{countOf(moreGroups, "less likely family")} not shown</p>}
       <div className="sticky bottom-0 -mb-2 flex flex-wrap items-center gap-2 border-line border-t bg-panel py-2">
         <Button look="primary" disabledReason={reason} onClick={() => mark("locks")}>

@@ -14,7 +14,7 @@ type SampledGroup = DiscoveryAnswer["groups"][number];
 export interface PatternRow extends Pick<ReviewGroup, "pattern" | "examples"> {
   /** A sample has one group for each Redis type of a pattern. */
   readonly id: string;
-  readonly isLikely: boolean;
+  readonly likelihood: ReviewGroup["likelihood"];
   readonly summary: string;
   readonly evidence: readonly { readonly text: string; readonly isWarning: boolean }[];
 }
@@ -25,7 +25,7 @@ const LIKELIHOODS: Readonly<Record<ReviewGroup["likelihood"], string>> = {
   data: "Probably data",
 };
 
-/** The possible locks, then the sampled groups that neither they nor a rule cover. */
+/** The possible locks, then the sampled groups. A monitored group is left out if it is confirmed, listed or has a rule. */
 export function listPatternRows(
   possible: readonly ReviewGroup[],
   sampled: readonly SampledGroup[],
@@ -33,7 +33,10 @@ export function listPatternRows(
 ): PatternRow[] {
   const matchers = [...possible, ...rules].map(({ pattern }) => globMatcher(pattern));
   const isCovered = (name: string): boolean => matchers.some((matches) => matches(name));
-  const others = sampled.filter(({ examples, covered, keys }) => covered < keys || !examples.every(isCovered));
+  const others = sampled.filter(
+    ({ examples, covered, keys, certainty }) =>
+      covered < keys || (certainty !== "confirmed" && !examples.every(isCovered)),
+  );
   return [...possible.map(describePossible), ...others.map(describeSampled)];
 }
 
@@ -42,7 +45,7 @@ function describePossible({ pattern, keys, recent, likelihood, evidence, example
   return {
     id: `possible ${pattern}`,
     pattern,
-    isLikely: likelihood === "likely",
+    likelihood,
     summary: `${LIKELIHOODS[likelihood]} · ${counts}`,
     evidence: evidence.map(({ kind, text }) => ({ text, isWarning: REVIEW_SIGNS.some((sign) => sign === kind) })),
     examples,
@@ -51,14 +54,14 @@ function describePossible({ pattern, keys, recent, likelihood, evidence, example
 
 function describeSampled(group: SampledGroup): PatternRow {
   const { pattern, type, keys, expiring, covered, looksLikeLock, certainty, why, examples } = group;
-  const kind =
-    looksLikeLock === "no" ? LIKELIHOODS.data : certainty === "confirmed" ? "Confirmed locks" : LIKELIHOODS.unclear;
+  const likelihood = looksLikeLock === "no" ? "data" : "unclear";
+  const kind = likelihood === "unclear" && certainty === "confirmed" ? "Confirmed locks" : LIKELIHOODS[likelihood];
   const expiry = expiring === 0 ? "no TTL" : expiring === keys ? "with TTL" : `${expiring} with TTL`;
   const unread = { text: `${countOf(keys - covered, "key")} not monitored`, isWarning: looksLikeLock !== "no" };
   return {
     id: `${type} ${pattern}`,
     pattern,
-    isLikely: false,
+    likelihood,
     summary: `${kind} · ${countOf(keys, "sampled key")} · ${type}, ${expiry}`,
     evidence: [...(covered < keys ? [unread] : []), { text: why.join(" "), isWarning: false }],
     examples: examples.map((resource) => ({ ...lockIdsOf(resource), resource, sign: null })),

@@ -14,6 +14,7 @@ const PAGES = listPages().filter((path) => path !== "/login");
 
 /** Text that shows that a page has its data. */
 const CONTENT: Readonly<Record<string, RegExp>> = {
+  "/discovery": /^Sampled \d+ famil/,
   "/lab": /Quorum loss/,
   "/lab/failover": /failover/i,
   "/stage": /nodes can vote/,

@@ -45,6 +45,8 @@ test("an admin connects the cache's database, and hides the cache without its mu
   await client.del(MUTEX);
   await openPage(page, `${running.url}/discovery?cluster=shop-db1`);
   await page.getByRole("button", { name: "Sample keys" }).click();
+  await page.getByText(/^Sampled/).waitFor();
+  await page.getByText(/^Probably data:/).click();
   await page.getByRole("checkbox", { name: `Select ${CACHE}*` }).check();
   await page.getByRole("button", { name: "Mark as not locks" }).click();
   await expect(page.getByRole("dialog")).toContainText(`free now: ${MUTEX}`);

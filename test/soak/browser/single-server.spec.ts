@@ -74,13 +74,14 @@ test("an operator reviews possible locks, adds rules and finds a key by the name
     await dialog.getByRole("button", { name: "Cancel" }).click();
   });
 
-  const patterns = page.getByRole("list", { name: "Families" }).getByRole("listitem");
+  const patterns = page.getByRole("list", { name: /^(Families|Probably data)$/ }).getByRole("listitem");
   const hideSessions = page
     .getByRole("region", { name: "Review possible locks" })
     .getByRole("button", { name: "Mark as not locks" });
 
   await test.step("the review lists patterns, and sessions last", async () => {
     await page.getByRole("link", { name: "Review 3 possible locks" }).click();
+    await page.getByText("Probably data: 1 family").click();
     await expect(patterns).toHaveText([/team:\*:leader.*No TTL/, /session:\*.*Probably data/]);
     await expectNoViolations(page);
     await expectNoQuorumTerms(page);
@@ -100,6 +101,7 @@ test("an operator reviews possible locks, adds rules and finds a key by the name
     await expect(notifications).toContainText(/session:\*.*2 possible locks hidden/);
     await expect(patterns).toHaveCount(1);
     await notifications.getByRole("button", { name: "Undo" }).click();
+    await page.getByText("Probably data: 1 family").click();
     await expect(patterns).toHaveCount(2);
     await expect(notifications).not.toContainText("hidden");
   });
@@ -170,21 +172,16 @@ test("an operator reviews possible locks, adds rules and finds a key by the name
     await expectNoQuorumTerms(page);
   });
 
-  await test.step("Discovery saves in one click, but asks before it hides a confirmed lock", async () => {
-    await server.client.set("lock:1", randomUUID(), "EX", 3600);
-    await page.getByLabel("Search locks").fill("lock:1");
-    await expect(page.getByRole("link", { name: "lock:1", exact: true })).toBeVisible();
+  await test.step("Discovery asks before it hides a confirmed lock", async () => {
+    await server.client.set("session:9:lock", randomUUID(), "EX", 3600);
+    await page.getByLabel("Search locks").fill("session:9:lock");
+    await expect(page.getByRole("link", { name: "session:9:lock", exact: true })).toBeVisible();
     await openPage(page, `${running.url}/discovery`);
-    await page.getByRole("button", { name: "Sample keys" }).click();
-    await page.getByRole("checkbox", { name: "Select lock:*" }).check();
+    await page.getByText("Probably data: 1 family").click();
+    await page.getByRole("checkbox", { name: "Select session:*", exact: true }).check();
     await hideSessions.click();
     await expect(dialog).toContainText("This hides 1 confirmed lock");
     await dialog.getByRole("button", { name: "Cancel" }).click();
-    await page.getByRole("button", { name: "Clear" }).click();
-    await page.getByRole("checkbox", { name: "Select session:*" }).check();
-    await hideSessions.click();
-    await expect(page.getByRole("region", { name: "Rules" }).getByRole("listitem")).toHaveText([/team:/, /session:/]);
-    await expect(notifications).toContainText("2 possible locks hidden");
   });
 
   await test.step("the command palette scans for a name that is not listed", async () => {

@@ -75,10 +75,13 @@ it("samples nothing before it is asked to", async () => {
   expect(seen.map(({ path }) => path)).not.toContain("/discovery");
 });
 
-it("says what looks like locks and why, the other groups too, and what is read now", async () => {
+it("says what looks like locks and why, and folds the data", async () => {
   await sampled([answerOf()]);
   const list = within(await screen.findByRole("list", { name: "Families" }));
-  const [locks, cache] = list.getAllByRole("listitem").map(({ textContent }) => textContent);
+  const locks = list.getByRole("listitem").textContent;
+  const fold = screen.getByText("Probably data: 1 family").closest("details");
+  const cache = fold?.querySelector("li")?.textContent;
+  expect(fold?.open).toBe(false);
   expect(locks).toMatch(/^jobs:\*Confirmed locks · 12 sampled keys.*12 keys not monitored.*12 of 12 look.*jobs:3$/);
   expect(cache).toMatch(/^session:\*Probably data.*7 with TTL.*Neither/);
   expect(list.queryByRole("checkbox", { checked: true })).toBeNull();
@@ -99,9 +102,10 @@ it("names the setting that limits which keys are read", async () => {
   expect(screen.getByText(/is monitored/).textContent).toMatch(/^Only orders:\* .*REDLOCK_KEY_PATTERNS/);
 });
 
-it("leaves out what is read now where no patterns are set", async () => {
+it("leaves out a confirmed family that is monitored", async () => {
   await sampled([answerOf({ current: null, groups: [{ ...LOCKS, covered: 12 }] })]);
   expect(screen.queryByText(/monitored/)).toBeNull();
+  expect(screen.queryByText("jobs:*")).toBeNull();
 });
 
 it("tells nodes without keys from nodes without an answer", async () => {
