@@ -33,7 +33,6 @@ function ConnectionDialog({ id }: { readonly id: string | undefined }): ReactNod
   const state = useConnections();
   return (
     <Dialog
-      isWide
       title={id === undefined ? "Connect your Redis" : `Edit ${id}`}
       description="Use the servers and database in which your applications lock. The test touches none of your keys."
     >
@@ -97,48 +96,35 @@ function Form({ saved, taken }: FormProps): ReactNode {
         if (blocked === null) submit(false);
       }}
     >
-      <div className="grid grid-cols-1 gap-3 lg:grid-cols-[minmax(0,3fr)_minmax(0,2fr)] lg:gap-5">
-        <div
-          ref={result}
-          tabIndex={-1}
-          className="scroll-mt-32 outline-none lg:order-last lg:rounded-lg lg:bg-bg lg:p-3"
-        >
-          <div role="status">
-            {isBusy ? <p className="text-mute">Testing…</p> : test ? <Findings test={test} /> : null}
-          </div>
-          {!isBusy && test === null && problem === null && (
-            <p className="text-mute max-lg:hidden">The result of Test appears here.</p>
-          )}
-          <PinCertificates
-            certificates={test?.certificates ?? []}
-            pins={form.pins ?? []}
-            hasSavedSecret={Boolean(saved?.hasPassword || saved?.tlsCert)}
-            disabledReason={blocked}
-            onPin={(pins) => {
-              // The button that has the focus is about to go.
-              result.current?.focus();
-              setForm({ ...form, pins });
-              submit(true, pins);
-            }}
-          />
-          <Releases action="Saving" resources={releases} />
-          <Problem text={problem} />
-        </div>
-        <div className="grid grid-cols-1 content-start gap-3">
-          <ConnectionFields
-            form={form}
-            saved={saved}
-            isLoginRefused={test?.loginRefused === true}
-            nameError={nameError && `${capitalize(nameError)}.`}
-            onChange={(change) => {
-              // A pin would override a fingerprint in the address, and outlast the CA that is meant to replace it.
-              const pins = "nodes" in change || "tlsCa" in change ? undefined : form.pins;
-              setForm({ ...form, ...change, pins });
-              setTest(null);
-            }}
-          />
-          {saved && <Settings lines={saved.settings} />}
-        </div>
+      <ConnectionFields
+        form={form}
+        saved={saved}
+        isLoginRefused={test?.loginRefused === true}
+        nameError={nameError && `${capitalize(nameError)}.`}
+        onChange={(change) => {
+          // A pin would override a fingerprint in the address, and outlast the CA that is meant to replace it.
+          const pins = "nodes" in change || "tlsCa" in change ? undefined : form.pins;
+          setForm({ ...form, ...change, pins });
+          setTest(null);
+        }}
+      />
+      {saved && <Settings lines={saved.settings} />}
+      <div ref={result} tabIndex={-1} className="mt-3 scroll-mt-32 outline-none">
+        <div role="status">{isBusy ? <p className="text-mute">Testing…</p> : test && <Findings test={test} />}</div>
+        <PinCertificates
+          certificates={test?.certificates ?? []}
+          pins={form.pins ?? []}
+          hasSavedSecret={Boolean(saved?.hasPassword || saved?.tlsCert)}
+          disabledReason={blocked}
+          onPin={(pins) => {
+            // The button that has the focus is about to go.
+            result.current?.focus();
+            setForm({ ...form, pins });
+            submit(true, pins);
+          }}
+        />
+        <Releases action="Saving" resources={releases} />
+        <Problem text={problem} />
       </div>
       <DialogActions>
         {saved && (
@@ -197,7 +183,7 @@ function Releases({
 function Settings({ lines }: { readonly lines: readonly string[] }): ReactNode {
   const text = lines.join("\n");
   return (
-    <section className="grid gap-1">
+    <section className="mt-3 grid gap-1">
       <h3 className="font-semibold">Saved settings, for a deployment</h3>
       <div className="flex items-start gap-2 rounded-lg bg-track px-3 py-2 text-[13px]">
         <code className="min-w-0 flex-1 whitespace-pre-wrap break-all">{text}</code>

@@ -30,10 +30,19 @@ export function ConnectionFields({ form, saved, nameError, isLoginRefused, onCha
   const password = useRef<HTMLInputElement>(null);
   useEffect(() => {
     if (!isLoginRefused) return;
-    password.current?.closest("details")?.setAttribute("open", "");
     password.current?.focus({ preventScroll: true });
     password.current?.scrollIntoView({ block: "center" });
   }, [isLoginRefused]);
+  const more = useRef<HTMLDetailsElement>(null);
+  const needsMore = saved !== undefined || nameError !== null || identifiesHolders;
+  useEffect(() => {
+    if (needsMore) more.current?.setAttribute("open", "");
+  }, [needsMore]);
+  const bind = (name: "id" | "username" | "password" | "keyPatterns") => ({
+    ...VERBATIM,
+    value: form[name] ?? "",
+    onChange: (text: string) => onChange({ [name]: text }),
+  });
   const area = (name: "nodes" | "tlsCa" | "tlsCert" | "tlsKey", label: string, placeholder: string, hint?: string) => (
     <Field label={label} hint={hint}>
       {(control) => (
@@ -51,85 +60,69 @@ export function ConnectionFields({ form, saved, nameError, isLoginRefused, onCha
     </Field>
   );
   return (
-    <>
+    <div className="grid grid-cols-1 gap-3">
       {area(
         "nodes",
         "Addresses",
         "rediss://cache.example.com:6380",
         "A URL, host:port, redis-cli line or connection string for each independent master, or REDIS_* lines.",
       )}
-      <div className="grid gap-3 sm:grid-cols-2">
-        <TextField
-          {...VERBATIM}
-          label="Name"
-          required
-          readOnly={saved !== undefined}
-          value={form.id}
-          error={nameError}
-          onChange={(id) => onChange({ id })}
-        />
-        <TextField
-          {...VERBATIM}
-          label="Key patterns"
-          placeholder="lock:*"
-          hint="Optional. Only matching keys are read, and they count as locks."
-          value={form.keyPatterns ?? ""}
-          onChange={(keyPatterns) => onChange({ keyPatterns })}
-        />
-      </div>
-      <Choice
-        label="Read-only"
-        hint="The console changes nothing on these servers."
-        isChosen={form.readOnly === true}
-        onChange={(readOnly) => onChange({ readOnly })}
+      <TextField
+        {...bind("password")}
+        ref={password}
+        label="Password"
+        error={isLoginRefused ? describeRefusedLogin(form) : null}
+        type="password"
+        autoComplete="new-password"
+        hint={saved?.hasPassword ? KEPT : "For addresses that have none."}
       />
-      <Choice
-        label="Identify holders"
-        hint={identifiesHolders ? IDENTIFY_NOTICE : "Shows which connection holds each lock, and who waits."}
-        isChosen={identifiesHolders}
-        onChange={(identifyHolders) => onChange({ identifyHolders })}
-      />
-      <Choice
-        label="Show values"
-        hint={`Every admin of this console can read the value of any key that matches the key patterns, including sessions and secrets. The audit log records who asked.${
-          saved?.hasPassword || saved?.tlsCert
-            ? " To turn it on or extend it to other keys, enter the password or client key again."
-            : ""
-        }`}
-        isChosen={form.showValues === true}
-        onChange={(showValues) => onChange({ showValues })}
-      />
-      <details>
-        <summary className="cursor-pointer font-semibold">Password and TLS</summary>
-        <div className="mt-3 grid gap-3 sm:grid-cols-2">
-          <TextField
-            {...VERBATIM}
-            label="Username"
-            value={form.username ?? ""}
-            onChange={(username) => onChange({ username })}
-          />
-          <TextField
-            ref={password}
-            label="Password"
-            error={isLoginRefused ? describeRefusedLogin(form) : null}
-            type="password"
-            autoComplete="new-password"
-            hint={saved?.hasPassword ? KEPT : "For addresses that have none."}
-            value={form.password ?? ""}
-            onChange={(password) => onChange({ password })}
-          />
-          <div className="sm:col-span-2">
-            {area(
-              "tlsCa",
-              "CA certificate",
-              "-----BEGIN CERTIFICATE-----",
-              "Only for a private CA or a self-signed certificate. TLS addresses start with rediss://.",
-            )}
+      <details ref={more}>
+        <summary className="cursor-pointer font-semibold">
+          More options <span className="font-normal text-mute">· username, read-only, TLS…</span>
+        </summary>
+        <div className="mt-3 grid gap-3">
+          <TextField {...bind("username")} label="Username" />
+          <div className="grid gap-3 sm:grid-cols-2">
+            <TextField {...bind("id")} label="Name" required readOnly={saved !== undefined} error={nameError} />
+            <TextField
+              {...bind("keyPatterns")}
+              label="Key patterns"
+              placeholder="lock:*"
+              hint="Optional. Only matching keys are read, and they count as locks."
+            />
           </div>
+          <Choice
+            label="Read-only"
+            hint="The console changes nothing on these servers."
+            isChosen={form.readOnly === true}
+            onChange={(readOnly) => onChange({ readOnly })}
+          />
+          <Choice
+            label="Identify holders"
+            hint={identifiesHolders ? IDENTIFY_NOTICE : "Shows which connection holds each lock, and who waits."}
+            isChosen={identifiesHolders}
+            onChange={(identifyHolders) => onChange({ identifyHolders })}
+          />
+          <Choice
+            label="Show values"
+            hint={`Every admin of this console can read the value of any key that matches the key patterns, including sessions and secrets. The audit log records who asked.${
+              saved?.hasPassword || saved?.tlsCert
+                ? " To turn it on or extend it to other keys, enter the password or client key again."
+                : ""
+            }`}
+            isChosen={form.showValues === true}
+            onChange={(showValues) => onChange({ showValues })}
+          />
+          {area(
+            "tlsCa",
+            "CA certificate",
+            "-----BEGIN CERTIFICATE-----",
+            "Only for a private CA or a self-signed certificate. TLS addresses start with rediss://.",
+          )}
           {area("tlsCert", "Client certificate", "Optional")}
           {area("tlsKey", "Client key", "Optional", saved?.tlsCert ? KEPT : undefined)}
         </div>
       </details>
-    </>
+    </div>
   );
 }

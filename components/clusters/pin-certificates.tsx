@@ -20,7 +20,7 @@ export function PinCertificates({ certificates, pins, hasSavedSecret, disabledRe
       pins.length > 0 && (
         <p className="wrap-anywhere mt-2 text-mute">
           Certificate pinned for {pins.map(formatAddress).join(", ")}.
-          {hasSavedSecret && " A new pin needs the password and any client key again, under Password and TLS."}
+          {hasSavedSecret && " A new pin needs the password and any client key again."}
         </p>
       )
     );

@@ -26,9 +26,9 @@ const FAILURES: Partial<Record<ProbeFailure["code"], string>> = {
     "The server is in protected mode. Set a password for its default user, and give it to its local clients too.",
   max_clients: "The server has reached maxclients.",
   unknown_ca:
-    "Its certificate is signed by an unknown CA. Paste the current certificates of its root CA and any intermediate CA under Password and TLS: a CA that was created again has a new one. For a single server, you can instead leave that field empty and pin the server's certificate.",
+    "Its certificate is signed by an unknown CA. Paste the current certificates of its root CA and any intermediate CA under More options: a CA that was created again has a new one. For a single server, you can instead leave that field empty and pin the server's certificate.",
   no_root_ca:
-    "Its certificate leads to an intermediate CA, but the root CA is missing. Paste both certificates under Password and TLS.",
+    "Its certificate leads to an intermediate CA, but the root CA is missing. Paste both certificates under More options.",
   cert_purpose:
     "Its certificate is not issued for use by a server. Give the server one whose extended key usage includes serverAuth.",
   cert_invalid:
@@ -38,7 +38,7 @@ const FAILURES: Partial<Record<ProbeFailure["code"], string>> = {
   cert_not_yet_valid: "Its certificate is not valid yet. Check this machine's clock.",
   cert_pin: "Its certificate is not the pinned one.",
   client_cert:
-    "It requires a valid client certificate, issued for clientAuth by a CA that it trusts. Paste one, with its key, under Password and TLS.",
+    "It requires a valid client certificate, issued for clientAuth by a CA that it trusts. Paste one, with its key, under More options.",
   no_tls: "This port does not use TLS. Use the server's TLS port, or redis:// on a trusted network.",
   expects_tls: "This port expects TLS. Start the address with rediss://.",
   closed_unread: "It closed the connection without a reply. If it uses TLS, start the address with rediss://.",

@@ -49,6 +49,7 @@ async function connectAndFreeLock(page: Page, checkDialog?: (page: Page) => Prom
   await press("Pin certificate");
   await expect(dialog.getByRole("status")).toContainText("password is wrong or missing");
   await expect(dialog.getByLabel("Password")).toBeFocused();
+  await dialog.getByText("More options").first().click();
   await dialog.getByLabel("CA certificate").fill(readFileSync(ca.cert, "utf8"));
   await press("Test");
   await expect(dialog.getByRole("status")).toContainText("password is wrong or missing");

@@ -91,7 +91,7 @@ it("shows certificates as text, and pins them only on request", { timeout: 20_00
   expect(await click("Connect")).not.toHaveProperty("pins");
 });
 
-it("opens the password field after a refused login", { timeout: 20_000 }, async () => {
+it("focuses the password field after a refused login", { timeout: 20_000 }, async () => {
   const details = judgeProbes([{ kind: "failed", node: "a", code: "login" }], false, []);
   stubApi({
     "GET /connections": () => [{ connections: [] }],
@@ -99,10 +99,10 @@ it("opens the password field after a refused login", { timeout: 20_000 }, async 
   });
   show(<div />);
   act(() => openConnectionDialog());
-  await userEvent.type(await screen.findByLabelText("Addresses"), "a{Tab}{Enter}");
+  await userEvent.type(await screen.findByLabelText("Addresses"), "a");
+  await userEvent.click(screen.getByText("Connect"));
   const password = screen.getByLabelText("Password");
   await waitFor(() => expect(document.activeElement).toBe(password));
-  expect(password.closest("details")?.hasAttribute("open")).toBe(true);
   screen.getByText("Wrong or missing username or password.");
 });
 
@@ -117,6 +117,17 @@ it("says that a refused login used the password in the URL", { timeout: 20_000 }
   await userEvent.type(await screen.findByLabelText("Addresses"), "redis://:old@a");
   await userEvent.type(screen.getByLabelText("Password"), "new{Enter}");
   await screen.findByText(/The password in the URL was used/);
+});
+
+it.each([
+  [[], false],
+  [[{ id: "my-redis" }], true],
+])("opens More options only if the name is taken: %j", async (connections, isOpen) => {
+  stubApi({ "GET /connections": () => [{ connections }] });
+  show(<div />);
+  act(() => openConnectionDialog());
+  const name = await screen.findByLabelText("Name");
+  await waitFor(() => expect(name.closest("details")?.open).toBe(isOpen));
 });
 
 it("states the cost of MONITOR once Identify holders is checked", async () => {
