@@ -1,6 +1,6 @@
 // Takes the screenshots for the README and the manual, on its own console with demonstration clients.
-// Run it with `npm run screenshots`; the pictures land in public/screenshots. `-- animation` records only the animation,
-// and `-- servers` takes only the picture of the servers behind Sentinel.
+// Run it with `npm run screenshots`; the pictures land in public/screenshots. Names from `PARTS`, as in
+// `-- connect trace`, take only those.
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
@@ -8,6 +8,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as wait } from "node:timers/promises";
 import { chromium } from "@playwright/test";
+import { Redis } from "ioredis";
 import sharp from "sharp";
 import { requireProgram } from "../../../lib/setup/programs/find.mjs";
 
@@ -158,11 +159,41 @@ async function testConnection(page) {
     await page.getByRole("button", { name: "Cluster: Embedded" }).click();
     await page.getByRole("menuitem", { name: "Connect your Redis" }).click();
     await page.getByLabel("Addresses").fill(`redis://127.0.0.1:${port}`);
-    await page.getByLabel("Key patterns").fill("lock:*");
     await page.getByRole("button", { name: "Test", exact: true }).click();
     await page.getByText("Tracking works").waitFor();
   } finally {
     server.kill();
+  }
+}
+
+/** A client that is refused deletes the holder's keys, and acquires the lock before the holder is done. */
+async function traceDeletion(page) {
+  const { nodes } = await send("GET", "/api/v1/cluster");
+  const connect = (connectionName) => nodes.map(({ address }) => new Redis(`redis://${address}`, { connectionName }));
+  const [billing, cron] = [connect("billing-1"), connect("cron-2")];
+  const [lock, token] = ["lock:charge", crypto.randomUUID()];
+  const release = "if redis.call('get', KEYS[1]) == ARGV[1] then return redis.call('del', KEYS[1]) end return 0";
+  const steps = [
+    [billing, "SET", lock, token, "NX", "PX", 60_000],
+    [cron, "SET", lock, crypto.randomUUID(), "NX", "PX", 60_000],
+    [cron, "DEL", lock],
+    [cron, "SET", lock, crypto.randomUUID(), "NX", "PX", 60_000],
+    [billing, "EVAL", release, 1, lock, token],
+  ];
+  try {
+    await page.getByRole("button", { name: "Trace…" }).click();
+    await page.getByLabel("Duration").selectOption("5000");
+    await page.getByRole("button", { name: "Start trace" }).click();
+    for (const [client, ...command] of steps) {
+      await wait(700); // let MONITOR start, and keep the steps apart
+      await Promise.all(client.map((node) => node.call(...command)));
+    }
+    await page
+      .getByRole("tabpanel")
+      .getByText(/^cron-2.* deleted the keys of billing-1/)
+      .waitFor();
+  } finally {
+    for (const node of [...billing, ...cron]) node.disconnect();
   }
 }
 
@@ -212,7 +243,6 @@ async function takeScreenshots(tab) {
   await photograph(tab, "history-light", "/history");
   await send("POST", "/api/v1/demonstration", { running: false });
   await photograph(tab, "lab-light", "/lab?predict=0", runQuorumScenario);
-  await photograph(tab, "connect-light", "/locks", testConnection);
   await photograph(tab, "present-light", "/stage", showContention);
 }
 
@@ -260,7 +290,14 @@ async function withConsole(settings, use) {
   }
 }
 
-const only = process.argv[2];
+/** The parts that share a console with embedded nodes. The part `servers` has its own. */
+const PARTS = {
+  pages: takeScreenshots,
+  connect: (tab) => photograph(tab, "connect-light", "/locks", testConnection),
+  trace: (tab) => photograph(tab, "trace-light", "/locks/lock%3Acharge", traceDeletion),
+  animation: recordQuorumLoss,
+};
+const isWanted = (part) => process.argv.length === 2 || process.argv.includes(part);
 const dataFolder = await mkdtemp(join(tmpdir(), "redlock-console-screenshots-"));
 const browser = await chromium.launch({ executablePath: requireProgram("chromium"), args: ARGS });
 
@@ -277,13 +314,11 @@ async function openTab() {
 
 try {
   await mkdir(FOLDER, { recursive: true });
-  if (only !== "servers")
-    await withConsole({}, async () => {
-      const tab = await openTab();
-      if (only !== "animation") await takeScreenshots(tab);
-      await recordQuorumLoss(tab);
-    });
-  if (only !== "animation") await photographServers(await openTab());
+  await withConsole({}, async () => {
+    const tab = await openTab();
+    for (const [part, take] of Object.entries(PARTS)) if (isWanted(part)) await take(tab);
+  });
+  if (isWanted("servers")) await photographServers(await openTab());
 } finally {
   await browser.close();
   await rm(dataFolder, { recursive: true, force: true });
