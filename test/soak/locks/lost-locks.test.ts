@@ -55,12 +55,12 @@ describe.each(["engine", "node-redlock"])("%s", { timeout: 60_000 }, (library) =
     { url = "", options = {}, notifies = true, before = async () => {} } = {},
   ) {
     const console = await watch(url ? [url] : servers.map((each) => each.url), notifies);
-    const acquire = () => {
+    const acquire = (settings = {}) => {
       const clients = servers.map(({ port }) => new Redis({ port, ...options }).on("error", () => {}));
       onTestFinished(() => {
         for (const client of clients) client.disconnect();
       });
-      return new (isEngine ? Redlock : NodeRedlock)(clients).acquire([LOCK], TTL_MS);
+      return new (isEngine ? Redlock : NodeRedlock)(clients, settings).acquire([LOCK], TTL_MS);
     };
     await before();
     const lock = await acquire();
@@ -83,7 +83,8 @@ describe.each(["engine", "node-redlock"])("%s", { timeout: 60_000 }, (library) =
     await expect.poll(() => inventory.serverEvents.list(), PATIENT).toMatchObject(events);
 
     const startedAt = Date.now();
-    const second = await acquire();
+    // The restart guard would keep the second client out.
+    const second = await acquire({ guard: { mode: "off" } });
     await expect
       .poll(() => incidents.list(), PATIENT)
       .toMatchObject([{ cause: { kind: cause }, oldHolderActiveAt: undefined }]);
