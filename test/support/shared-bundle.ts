@@ -1,3 +1,4 @@
+import { hash } from "node:crypto";
 import { existsSync, mkdirSync, readdirSync, renameSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { fingerprintOf } from "@/lib/setup/build.mjs";
@@ -16,7 +17,7 @@ interface SharedBundle {
 
 /** @param programs source files below the project's folder, by the names of their bundles */
 export function sharedBundle(programs: Readonly<Record<string, string>>): SharedBundle {
-  const cache = join(ROOT, "node_modules/.cache/redlock-test-programs", Object.keys(programs).join("-"));
+  const cache = join(ROOT, "node_modules/.cache/redlock-test-programs", hash("md5", JSON.stringify(programs)));
   const folder = join(cache, fingerprintOf(ROOT, SOURCES));
   async function replaceBundle(): Promise<void> {
     if (existsSync(folder)) return;

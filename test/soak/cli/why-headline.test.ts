@@ -26,7 +26,8 @@ test("why opens with two holders", async () => {
   const urls = [...commands.servers, ...more.servers].map(({ url }) => url);
   // Engines with one name are one client, whose report on a node omits the lists that lack this node.
   for (const [clientName, list] of Object.entries({ billing: urls.slice(0, 3), shipping: urls.slice(2) })) {
-    const redlock = new Redlock(list, { clientName, nodeTimeoutMs: 5000 });
+    // The restart guard would not count the second list's unused nodes while another has the key.
+    const redlock = new Redlock(list, { clientName, nodeTimeoutMs: 5000, guard: { mode: "off" } });
     onTestFinished(() => redlock.quit());
     await redlock.acquire(["orders:1"], 120_000);
   }
