@@ -91,7 +91,7 @@ function whoOf({ client, id, contest }: Extract<LabEvent, { readonly kind: "gran
   return labClientName(contest === undefined ? client : id.replace(/:.*$/, ""));
 }
 
-export function stateWords({ state, problem }: Pick<LabRun, "state" | "problem">): string {
+export function stateWords({ state, problem, scenario }: Pick<LabRun, "state" | "problem" | "scenario">): string {
   switch (state) {
     case "starting":
       return "Starting nodes and clients…";
@@ -100,7 +100,8 @@ export function stateWords({ state, problem }: Pick<LabRun, "state" | "problem">
     case "met":
       return "As expected";
     case "not_met":
-      return "Not as expected";
+      // The sandbox invites its user to break the lock.
+      return scenario === "sandbox" ? "Not every check held" : "Not as expected";
     case "stopped":
       return "Stopped: no result";
     case "timed_out":

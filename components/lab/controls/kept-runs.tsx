@@ -35,7 +35,7 @@ export function KeptRuns({ lab: { runs, scenarios }, shown }: Props) {
             <span className="text-[13px] text-mute">
               {describeSettings(run)}
               {run.crowd !== null && `, ${run.crowd.clients} clients`}, {seconds(run.tookMs)}:{" "}
-              {stateWords({ state: run.state, problem: null })}
+              {stateWords({ ...run, problem: null })}
               {run.id === shown && " (shown)"}
             </span>
           </li>

@@ -11,13 +11,13 @@ const BORDERS: Readonly<Record<LockFinding["level"], string>> = {
   remark: "border-line",
 };
 
-/** The first finding and its fix lead, and each further one has a line. Without a finding, the summary leads. */
+/** The first finding and its fix lead, and each further one has a line, with its fix if it does harm. Without a finding, the summary leads. */
 export function Answer({ of, children }: { readonly of: TraceAnswer; readonly children?: ReactNode }): ReactNode {
   const { findings, summary, warnings } = of;
   const [first] = findings;
   const headline = summary ?? first?.text;
   const lines = findings.map(({ level, text, fix }, index) => {
-    if (index > 0) return level === "remark" ? text : `Also: ${text}`;
+    if (index > 0) return level === "remark" ? text : `Also: ${text}${level === "harm" ? ` ${fix}` : ""}`;
     return summary === null ? fix : `${text} ${fix}`;
   });
   return (

@@ -236,7 +236,7 @@ it("a lock's page shows its last trace's answer once, without the conclusions th
   stubApi({ "GET /cluster": () => [clusterOf()], "GET /locks/job": () => [lock] });
   show(<LockSection id="job" resource="job" />);
   expect((await screen.findByRole("tabpanel", { name: "Commands" })).textContent).toMatch(
-    /^web deleted a key\.Compare the token\.Also: Node b is late\.Traced .*Node c was not traced\..*Details$/,
+    /^web deleted a key\.Compare the token\.Also: Node b is late\. Move it\.Traced .*Node c was not traced\..*Details$/,
   );
   expect(document.body.textContent).not.toContain("Released.");
   expect(document.body.textContent).toContain("From an earlier trace.");
