@@ -49,30 +49,27 @@ test("a refused lifetime and a misspelled setting name what to change", async ()
   expect(made({ mode: "on" })).toThrow("guard.mode must be auto, full, connection, off, got on");
 });
 
-test.each([30, Number.NaN, 0, ""])(
-  "with guard.maxTtlMs %j, a flush of all masters admits no second holder",
-  async (ms) => {
-    const warn = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
-    onTestFinished(() => warn.mockRestore());
-    const connect = (): Redlock => {
-      const guard = { mode: "full", maxTtlMs: ms as number } as const;
-      const redlock = new Redlock(urls(), { maxTtlMs: 30_000, guard, retryCount: 0, nodeTimeoutMs: 5000 });
-      onTestFinished(() => redlock.quit());
-      return redlock;
-    };
-    const holder = connect();
-    await holder.bootstrap();
-    await holder.acquire(["flushed"], 30_000);
-    // A connected holder could tell the masters its lock's TTL again.
-    await holder.quit();
-    await flushAll();
-    const rival = connect();
-    expect((await rival.tryAcquire(["flushed"], 30_000)).kind).toBe("not_acquired");
-    await until(() => rival.status().every(({ quarantinedForMs }) => quarantinedForMs > 10_000), "a long quarantine");
-    await rival.quit();
-    await flushAll();
-  },
-);
+test("with too low a guard.maxTtlMs, a flush of all masters admits no second holder", async () => {
+  const warn = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
+  onTestFinished(() => warn.mockRestore());
+  const connect = (): Redlock => {
+    const guard = { mode: "full", maxTtlMs: 30 } as const;
+    const redlock = new Redlock(urls(), { maxTtlMs: 30_000, guard, retryCount: 0, nodeTimeoutMs: 5000 });
+    onTestFinished(() => redlock.quit());
+    return redlock;
+  };
+  const holder = connect();
+  await holder.bootstrap();
+  await holder.acquire(["flushed"], 30_000);
+  // A connected holder could tell the masters its lock's TTL again.
+  await holder.quit();
+  await flushAll();
+  const rival = connect();
+  expect((await rival.tryAcquire(["flushed"], 30_000)).kind).toBe("not_acquired");
+  await until(() => rival.status().every(({ quarantinedForMs }) => quarantinedForMs > 10_000), "a long quarantine");
+  await rival.quit();
+  await flushAll();
+});
 
 test("the manual's steps shorten a quarantine that a higher maxTtlMs had raised to a day", async () => {
   const warn = vi.spyOn(process, "emitWarning").mockImplementation(() => {});

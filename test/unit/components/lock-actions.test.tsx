@@ -41,6 +41,8 @@ it("a lock that this tab holds is released in its header, and the keyboard focus
     </main>,
   );
   await userEvent.tab();
+  expect(document.activeElement?.textContent).toBe("Extend");
+  await userEvent.tab();
   expect(document.activeElement?.textContent).toBe("Release");
   await userEvent.keyboard("{Enter}");
   await expect.poll(() => document.activeElement?.textContent).toBe("Trace…");
