@@ -115,7 +115,8 @@ export const LATE_SCENARIOS: readonly Scenario[] = [
   {
     name: "three nodes are dead, the client gives up",
     says: "a client asks dead nodes and forgets about it after 1 s; when they are back its requests must not be sent any more",
-    ttlMs: 4000,
+    // Half of it must exceed the 2s for which the default guard waits after a restart.
+    ttlMs: 8000,
     async play({ a, b, nodes, ttlMs }) {
       await Promise.all(nodes.slice(0, 3).map(({ server }) => server.kill()));
       const acquiring = a.acquire(RESOURCE, ttlMs);
