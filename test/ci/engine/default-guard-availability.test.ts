@@ -39,6 +39,13 @@ async function readStat({ client }: TestServer, name: string): Promise<number> {
   return Number(new RegExp(`^${name}[:=](?:c\\w+=)?(\\d+)`, "m").exec(await client.info("everything"))?.[1] ?? 0);
 }
 
+/** Of one key only: the server also denies the commands of each probe, so its total grows with time. */
+async function countDenials({ client }: TestServer, key: string): Promise<number> {
+  const entries = (await client.call("ACL", "LOG", 128)) as unknown[][];
+  const field = (entry: unknown[], name: string) => entry[entry.indexOf(name) + 1];
+  return entries.reduce((sum, entry) => sum + (field(entry, "object") === key ? Number(field(entry, "count")) : 0), 0);
+}
+
 describe.concurrent("new nodes", () => {
   for (const settings of KINDS) {
     const kind = Object.keys(settings)[0] ?? "plain";
@@ -179,9 +186,10 @@ describe.concurrent("with no option set", () => {
     await context.expect
       .poll(() => warnings.filter(({ code }) => code === "unguarded").length, { timeout: 30_000 })
       .toBe(3);
-    const denials = await readStat(servers[0], "errorstat_NOPERM");
+    const denials = await countDenials(servers[0], MARKER);
+    context.expect(denials).toBeGreaterThan(0);
     for (let round = 0; round < 100; round += 1) context.expect(await tryOnce(client)).toBe("acquired");
-    context.expect((await readStat(servers[0], "errorstat_NOPERM")) - denials).toBeLessThan(30);
+    context.expect(await countDenials(servers[0], MARKER)).toBe(denials);
     const unguarded = warnings.filter(({ code }) => code === "unguarded").map(({ message }) => message);
     context.expect(unguarded).toEqual(Array(3).fill(context.expect.stringContaining("~redlock:{guard}:*")));
   });
