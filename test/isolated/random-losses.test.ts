@@ -34,6 +34,10 @@ test.for(LOSS_SETUPS)("pure steps record random faults truly and reopen no hold:
   expect(steps.reopened).toBe(0);
 });
 
+test("an incident counts a short successor that is decided after a later one", async () => {
+  expect((await scoreLosses({ nodes: "one server", library: "unidentified" }, [43])).errors).toEqual([]);
+});
+
 test.for(LOSS_SETUPS)("a suspended console states nothing false: $nodes, $library", async (setup) => {
   const { errors, counts } = await scoreLosses({ ...setup, isSuspended: true }, [setup.library === "engine" ? 1 : 15]);
   expect(errors).toEqual([]);

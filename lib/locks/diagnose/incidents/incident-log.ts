@@ -20,13 +20,18 @@ const OUTLASTED_PATTERNS_MAX = 1000;
  * again when the second hold settles.
  */
 const REPORT_MS = 2000;
+/** The successors that an incident remembers, so that it counts none twice. */
+const COUNTED_MAX = 32;
 
 interface Entry {
   incident: DoubleHolder;
   /** The `firstSeenAt` of the second hold that the incident describes. */
   reportedAt: number;
-  /** The `firstSeenAt` of the latest hold that is counted in the incident's `successors`. */
-  countedUntil: number;
+  /**
+   * The `firstSeenAt` of the latest holds that are counted in the incident's `successors`, in ascending order. They can
+   * arrive in another order, since a hold that the guard may have refused waits until that is decided.
+   */
+  counted: readonly number[];
   /** The clock offset when the incident was created, kept so that a step of the wall clock does not move it. */
   readonly epochOffsetMs: number;
 }
@@ -87,7 +92,7 @@ export class IncidentLog {
       const id = `${report.at}-${fingerprintOf(`${report.first.heldFrom} ${first.resource}`)}`;
       const incident = { ...report, id, successors: 1, updatedAt: Math.round(now + epochOffsetMs) };
       const { firstSeenAt } = second;
-      this.#entries.set(key, { incident, epochOffsetMs, reportedAt: firstSeenAt, countedUntil: firstSeenAt });
+      this.#entries.set(key, { incident, epochOffsetMs, reportedAt: firstSeenAt, counted: [firstSeenAt] });
       this.#trim(incident.at);
       for (const listener of this.#listeners) listener(incident);
     }
@@ -103,8 +108,9 @@ export class IncidentLog {
     const { firstSeenAt } = overlap.second;
     // A proven overlap replaces the possible one that the incident describes.
     if (overlap.activeAt !== null && isPossibleOverlap(before)) entry.reportedAt = firstSeenAt;
-    const isNew = firstSeenAt > entry.countedUntil;
-    if (isNew) entry.countedUntil = firstSeenAt;
+    const isForgotten = firstSeenAt < (entry.counted.at(-COUNTED_MAX) ?? Number.NEGATIVE_INFINITY);
+    const isNew = !isForgotten && !entry.counted.includes(firstSeenAt);
+    if (isNew) entry.counted = [...entry.counted, firstSeenAt].sort((a, b) => a - b).slice(-COUNTED_MAX);
     else if (firstSeenAt !== entry.reportedAt) return;
     const report = firstSeenAt === entry.reportedAt ? describeOverlap(overlap, epochOffsetMs) : {};
     const revised = { ...before, ...report, at: before.at, successors: (before.successors ?? 1) + Number(isNew) };
