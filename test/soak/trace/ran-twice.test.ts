@@ -82,8 +82,11 @@ test("a part of its name finds two short runs of a task, and the time before the
     return gaps.length === 0;
   }, "the console to observe");
   for (const _ of ["web-1", "web-2"]) {
-    await world.redis.set(name, randomUUID(), "PX", 60_000, "NX");
-    await until(async () => (await world.redis.pttl(name)) < 59_850, "the task to end");
+    const token = randomUUID();
+    await world.redis.set(name, token, "PX", 60_000, "NX");
+    // A hold that ends before it is read is only estimated, and explains nothing.
+    const readHolder = async () => (await started.call("GET /locks", {})).locks[0]?.holder?.fingerprint;
+    await expect.poll(readHolder).toBe(fingerprintOf(token));
     await world.redis.del(name);
     await world.redis.blpop("nothing", 0.1);
   }
