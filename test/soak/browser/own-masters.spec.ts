@@ -69,6 +69,9 @@ test("Alice and Bob lose and regain the quorum on external masters, while an app
     await page.getByRole("link", { name: "Present", exact: true }).click();
     await expect(page.getByRole("button", { name: /^Node .*: free/ })).toHaveCount(5);
 
+    // The guard takes a new node that the first lock does not reach for one that restarted empty.
+    await press("a", "Alice acquired the lock: 5 votes, 3 needed");
+    await press("a", "Alice released the lock");
     await press("345", "Quorum lost: 2 of 5 nodes can vote, 3 needed");
     await expect(page.getByText("Server still running")).toHaveCount(3);
     const refuse = () => press("b", "Bob was refused: no quorum (2 votes, 3 needed)");
