@@ -74,7 +74,7 @@ export default defineConfig({
         maxWorkers: 2,
         // Fewer garbage collections, and no second compilation of a module for the next project or run.
         execArgv: ["--max-semi-space-size=64"],
-        experimental: { fsModuleCache: true },
+        fsModuleCache: true,
         // The short files of `console` fill the workers that the long ones of `ci` leave idle.
         sequence: { groupOrder: name === "console" ? groupOrder - 1 : groupOrder },
         ...own,

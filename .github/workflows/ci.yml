@@ -18,7 +18,7 @@ jobs:
     timeout-minutes: 60
     container:
       # The tests use Debian 12's packages of other lock libraries.
-      image: node:20-bookworm
+      image: node:26-bookworm
       # Tests kill processes, whose orphans must be reaped.
       options: --init
     steps:
@@ -27,7 +27,7 @@ jobs:
           persist-credentials: false
       # The checkout belongs to the runner's user, not to the container's.
       - run: chown -R "$(id -u):$(id -g)" . "$HOME"
-      # Provides Docker Compose and the other versions of Node.js.
+      # Provides Docker Compose and other programs from conda-forge.
       - uses: mamba-org/setup-micromamba@v3
       - run: .ci/run
       - if: failure()

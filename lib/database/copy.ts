@@ -65,7 +65,7 @@ export async function mergeSqlite(from: StoreDatabase, to: Transaction<Tables>, 
   await restoreDeletions(from, to, rename);
   const warnings: string[] = [];
   for (const table of TABLES.filter((name) => RESTORE[name] !== "skip")) {
-    for (let last = 0; ; ) {
+    for (let last = 0; ;) {
       const batch = await sql<Row & { position: number }>`
         SELECT rowid AS position, * FROM ${sql.table(table)}
         WHERE rowid > ${last} ORDER BY rowid LIMIT ${sql.lit(ROWS_PER_STATEMENT)}`.execute(from);

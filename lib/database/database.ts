@@ -13,8 +13,7 @@ export type StoreDatabase = Kysely<Tables>;
 
 /** Where the store is. */
 export type StorePlace =
-  | { readonly kind: "file"; readonly path: string }
-  | { readonly kind: "postgres"; readonly url: string };
+  { readonly kind: "file"; readonly path: string } | { readonly kind: "postgres"; readonly url: string };
 
 /** A SQLite database that ends with its connection. */
 export const IN_MEMORY: StorePlace = { kind: "file", path: ":memory:" };

@@ -1,4 +1,5 @@
-import { type CreateTableBuilder, type Kysely, type Migration, type RawBuilder, type SchemaModule, sql } from "kysely";
+import { type CreateTableBuilder, type Kysely, type RawBuilder, type SchemaModule, sql } from "kysely";
+import type { Migration } from "kysely/migration";
 import type { Namespace } from "./postgres-namespace";
 
 // biome-ignore lint/suspicious/noExplicitAny: the tables of a migration are those of its time, not of `Tables`

@@ -1,4 +1,5 @@
-import { type Migration, Migrator, sql } from "kysely";
+import { sql } from "kysely";
+import { type Migration, Migrator } from "kysely/migration";
 import { type AnyDatabase, listMigrations } from "./migrations";
 import { SetupError } from "./postgres-errors";
 import type { Namespace } from "./postgres-namespace";

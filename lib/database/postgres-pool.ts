@@ -73,6 +73,7 @@ export async function createPool(url: string, timeouts: Timeouts): Promise<Postg
       }
     },
     end: () => pool.end(),
+    options: pool.options,
   };
 }
 

@@ -75,12 +75,10 @@ class SqliteFile implements Driver, DatabaseConnection {
 
   async acquireConnection(): Promise<DatabaseConnection> {
     const previous = this.#released;
-    let release = (): void => {};
-    this.#released = new Promise((resolve) => {
-      release = resolve;
-    });
+    const { promise, resolve } = Promise.withResolvers<void>();
+    this.#released = promise;
     await previous;
-    this.#release = release;
+    this.#release = resolve;
     return this;
   }
 

@@ -51,8 +51,7 @@ export interface ReadOptions {
 }
 
 export type ReadAnswer =
-  | { readonly kind: "readings"; readonly readings: readonly KeyReading[]; readonly roundTripMs: number }
-  | Fault;
+  { readonly kind: "readings"; readonly readings: readonly KeyReading[]; readonly roundTripMs: number } | Fault;
 
 /** The arguments of one SCAN command. */
 export interface ScanStep {

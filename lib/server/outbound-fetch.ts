@@ -8,10 +8,7 @@ interface ProxySettings {
   readonly noProxy: string | null;
 }
 
-/**
- * Placeholders for invalid proxies, so that undici still selects the route of each request. They are never resolved or contacted. With
- * `https:`, undici opens every connection to them through `clientFactory`.
- */
+/** Placeholders for invalid proxies, so that undici still selects the route of each request. They are never resolved or contacted. */
 const INVALID_PROXIES = { HTTP_PROXY: "https://http-proxy.invalid", HTTPS_PROXY: "https://https-proxy.invalid" };
 
 /** A `fetch` that uses the configured proxy. Without one, undici is not loaded. */
@@ -28,20 +25,23 @@ export function createOutboundFetch({
   let dispatcher: Dispatcher | undefined;
   return async (url, init) => {
     const undici = await import("undici");
+    const createPool = (target: string | URL, options: object): Dispatcher => {
+      const [variable] = Object.entries(INVALID_PROXIES).find(([, origin]) => origin === new URL(target).origin) ?? [];
+      if (variable === undefined) return new undici.Pool(target, options);
+      const message = `${variable} must be a URL such as http://proxy.example.com:3128, with any credentials percent-encoded. SOCKS is not supported. Correct it, or add the host to NO_PROXY.`;
+      return new undici.Pool(target, {
+        connect: (_, done) => queueMicrotask(() => done(new ProxyError(message), null)),
+      });
+    };
     dispatcher ??= new undici.EnvHttpProxyAgent({
       httpProxy: proxies.HTTP_PROXY,
       httpsProxy: proxies.HTTPS_PROXY,
       noProxy: noProxy ?? "",
       // Many proxies allow CONNECT only to port 443. HTTPS is still tunneled.
       proxyTunnel: false,
-      clientFactory(proxy: URL, options: object): Dispatcher {
-        const [variable] = Object.entries(INVALID_PROXIES).find(([, origin]) => origin === proxy.origin) ?? [];
-        if (variable === undefined) return new undici.Pool(proxy, options);
-        const message = `${variable} must be a URL such as http://proxy.example.com:3128, with any credentials percent-encoded. SOCKS is not supported. Correct it, or add the host to NO_PROXY.`;
-        return new undici.Pool(proxy, {
-          connect: (_, done) => queueMicrotask(() => done(new ProxyError(message), null)),
-        });
-      },
+      // The first opens tunnels, and the second all other connections.
+      clientFactory: createPool,
+      factory: createPool,
     });
     try {
       return (await undici.fetch(url, { ...(init as ProxiedRequestInit), dispatcher })) as unknown as Response;

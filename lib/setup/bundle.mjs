@@ -29,7 +29,7 @@ export async function bundle(root, programs, outDir) {
       outDir,
       copyPublicDir: false,
       minify: false,
-      target: "node20",
+      target: "node26",
       rollupOptions: { input, output: { entryFileNames: "[name].mjs" } },
     },
   });

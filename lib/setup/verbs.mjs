@@ -37,7 +37,7 @@ const BENCH_PROGRAMS = {
 };
 
 const SOAK_PROGRAMS = ALL_PROGRAMS.filter((name) => !FRAMEWORKS.includes(name));
-const SOAK_ONLY_PROGRAMS = ["firefox", "apache", "node-22", "node-24"];
+const SOAK_ONLY_PROGRAMS = ["firefox", "apache"];
 const CI_PROGRAMS = SOAK_PROGRAMS.filter((name) => !SOAK_ONLY_PROGRAMS.includes(name));
 
 /** @type {Record<string, Programs>} What one test file may need, by its first folder in `test`. */

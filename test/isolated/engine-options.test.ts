@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test, vi } from "vitest";
 import { Redlock as CompatRedlock } from "@/lib/engine/compat";
 import type { Clock, ExecutionError, LockNode } from "@/lib/engine/core";
@@ -203,7 +203,7 @@ describe.each(ENTRY_NAMES)("the entry %s", (entry) => {
     const isInvalid = (value: unknown): boolean => !isValid(entry, name, value);
     const mistakes = COMMON_MISTAKES.filter(isInvalid);
     expect(mistakes).toEqual(expect.arrayContaining([name === "label" ? [] : Number.NaN]));
-    const property = fc.asyncProperty(ANY_VALUE.filter(isInvalid), fc.boolean(), async (value, isInherited) => {
+    const property = fc.property(ANY_VALUE.filter(isInvalid), fc.boolean(), async (value, isInherited) => {
       const options = { [keyOf(name)]: value };
       expect(await reactionTo(use, isInherited ? Object.create(options) : options)).not.toBe("silent");
     });
@@ -213,7 +213,7 @@ describe.each(ENTRY_NAMES)("the entry %s", (entry) => {
 
   test("throws or warns for a misspelled safety option", async () => {
     for (const name of SAFETY_NAMES) {
-      const property = fc.asyncProperty(misspellingsOf(keyOf(name)), async (misspelled) => {
+      const property = fc.property(misspellingsOf(keyOf(name)), async (misspelled) => {
         expect(await reactionTo(use, { [misspelled]: 20_000 })).not.toBe("silent");
       });
       await fc.assert(property, { numRuns: 8 });

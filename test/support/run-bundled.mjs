@@ -37,6 +37,6 @@ export async function runBundled(programs, run) {
   } finally {
     rmSync(outDir, { recursive: true, force: true });
   }
-  // Not left to Node 20, which was seen to spin for ever while it tore down its handles after a run with many broken connections.
+  // Not left to Node.js, which was seen to spin for ever while it tore down its handles after a run with many broken connections.
   process.exit(exitCode);
 }

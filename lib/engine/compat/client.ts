@@ -327,7 +327,7 @@ export class CompatClient extends EventEmitter {
     validUntil = 0,
   ): Promise<{ outcome: Outcome; attempts: Attempts }> {
     const attempts: Promise<ExecutionStats>[] = [];
-    for (let retries = 0; ; ) {
+    for (let retries = 0; ;) {
       const outcome = await attempt();
       if (attempts.push(this.#countVotes(outcome, resources)) > ATTEMPTS_KEPT) void attempts.shift();
       const isFinal = outcome.kind !== "not_acquired" && outcome.kind !== "unknown";

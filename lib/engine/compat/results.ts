@@ -9,8 +9,7 @@ export type Attempts = readonly Promise<ExecutionStats>[];
 
 /** One client's vote. The type exists for code written for node-redlock; no call returns it. */
 export type ClientExecutionResult =
-  | { client: Client; vote: "for"; value: number }
-  | { client: Client; vote: "against"; error: Error };
+  { client: Client; vote: "for"; value: number } | { client: Client; vote: "against"; error: Error };
 
 /** The votes of one attempt. */
 export type ExecutionStats = {

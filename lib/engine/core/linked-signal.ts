@@ -1,5 +1,5 @@
-// Replaces `AbortSignal.any`. On Node.js 20 and 22, each of its calls leaves an entry on every source until that source
-// is collected, so a signal that lasts as long as the process grows with each request.
+// Replaces `AbortSignal.any`. Node.js keeps its result as long as it has a listener and a source can still abort, so a
+// signal that lasts as long as the process would grow with each request.
 
 export interface LinkedSignal {
   /** Aborts with the reason of the first source that aborts. */

@@ -62,8 +62,7 @@ export type AcquireOutcome<Held> = Counted<AcquireVote> & { readonly attempts: n
  * `refusal`, in which case the function did not run.
  */
 export type UsingOutcome<Value> =
-  | { readonly kind: "done"; readonly value: Value }
-  | { readonly kind: "not_acquired"; readonly refusal: Refusal };
+  { readonly kind: "done"; readonly value: Value } | { readonly kind: "not_acquired"; readonly refusal: Refusal };
 
 /**
  * The result of an extension. Its `kind` is one of:

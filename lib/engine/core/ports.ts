@@ -245,8 +245,7 @@ export type RaiseFenceVote =
 
 /** The highest fence that a node has issued; null when it has lost its counters, or never had any. */
 export type FenceReading =
-  | { readonly kind: "high_water"; readonly fence: number | null; readonly marker?: Marker | undefined }
-  | Fault;
+  { readonly kind: "high_water"; readonly fence: number | null; readonly marker?: Marker | undefined } | Fault;
 
 export type RestoreFenceVote = { readonly kind: "restored" } | Fault;
 

@@ -64,7 +64,7 @@ async function deleteActions(store: Store, numbers: readonly number[], now: numb
 
 /** Counts the entries that match `isCounted`. It reads the table in chunks, because no index covers the cluster. */
 async function countActions({ database }: Store, isCounted: RawBuilder<SqlBool>): Promise<number> {
-  for (let [sum, after] = [0, -1]; ; ) {
+  for (let [sum, after] = [0, -1]; ;) {
     const { rows } = await sql<{ total: number; latest: number | null }>`
       SELECT count(*) FILTER (WHERE ${isCounted}) AS total, max(seq) AS latest FROM (
         SELECT seq, cluster FROM ${sql.table("actions")} WHERE seq > ${after} ORDER BY seq LIMIT ${sql.lit(AT_ONCE)}

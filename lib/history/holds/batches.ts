@@ -77,7 +77,7 @@ export async function writeBatches(
 
 /** Writes the batches of another process, for the times that no console has counted. @throws WriteFailure */
 export async function importBatches(store: Store, batches: readonly Batch[]): Promise<void> {
-  for (let rest = batches; rest.length > 0; ) {
+  for (let rest = batches; rest.length > 0;) {
     const next = selectNextWrite(rest);
     rest = rest.slice(next.length);
     const written = store.write(async (transaction) => {

@@ -70,7 +70,7 @@ export function findHoldsNamed(
   const folded = part.toLowerCase();
   // The two databases fold the case of other letters differently, and LIKE has wildcards of its own.
   const pattern = `%${folded.replace(/[^a-z\d:.-]+/g, "%")}%`;
-  const asWord = new RegExp(`(?<![a-z\\d])${folded.replace(/[$()*+.?[\\\]^{|}]/g, "\\$&")}(?![a-z\\d])`, "i");
+  const asWord = new RegExp(`(?<![a-z\\d])${RegExp.escape(folded)}(?![a-z\\d])`, "i");
   // Only a part that begins and ends with a letter or digit can be a whole word. For any other, such as `order:` from a
   // glob, all matches rank as best.
   const isWhole = /^[a-z\d](.*[a-z\d])?$/.test(folded);
@@ -96,7 +96,7 @@ async function search(store: Store, asked: Search): Promise<HoldSearchResult> {
   let upper = to;
   let deleted: Deletion[];
   try {
-    for (let searched = 0; upper > from && searched < searchedMax && found.best.length <= FOUND_MAX; ) {
+    for (let searched = 0; upper > from && searched < searchedMax && found.best.length <= FOUND_MAX;) {
       const latest = store.database
         .selectFrom("holds")
         .where(store.ownRows("started_at"))

@@ -114,7 +114,7 @@ export class HoldRecorder {
   /** @param isLast lets another console take over at once @throws WriteFailure; the batches then stay queued */
   flush(isLast = false): Promise<void> {
     return this.#flushes.run(async () => {
-      for (const last = this.#added; (this.#pending[0]?.number ?? last + 1) <= last; )
+      for (const last = this.#added; (this.#pending[0]?.number ?? last + 1) <= last;)
         if (!(await this.#write(isLast))) return;
     });
   }

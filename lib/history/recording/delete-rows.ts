@@ -43,7 +43,7 @@ export async function deleteOldRows(store: Store, old: OldRows, cause: Deletion[
   const { table, before, step, condition = sql`TRUE` } = old;
   const [time, start] = [sql.ref(old.time), sql.ref(old.start ?? old.time)];
   const what = table === "holds" ? "holds" : "measurements";
-  for (let after = -1; ; ) {
+  for (let after = -1; ;) {
     const remaining = sql`FROM ${sql.table(table)} WHERE cluster = ${store.owner.cluster}
       ${step === undefined ? sql`` : sql`AND step = ${step}`} AND ${time} > ${after}`;
     const next = await sql<{ latest: number | null }>`

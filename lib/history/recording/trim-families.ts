@@ -70,7 +70,7 @@ export async function trimFamilies(
   // The holds that each family keeps. Keeping fewer would take a transaction for each of the many small families.
   const kept = scope === "ordinary" ? QUIET_HOLDS_MAX : QUIET_HOLDS_MAX / 10;
   const families = (await Promise.all(stores.map(countFamilies))).flat().filter(({ remaining }) => remaining > kept);
-  for (let freed = 0; excess > 0; ) {
+  for (let freed = 0; excess > 0;) {
     const [busiest] = families.sort((a, b) => b.remaining - a.remaining);
     if (busiest === undefined || busiest.remaining <= kept) return;
     // Another console may have trimmed it since. With the old count, both would keep choosing the same family.
@@ -95,7 +95,7 @@ export async function trimFamilies(
  */
 async function countFamilies(store: Store): Promise<Family[]> {
   const counts = new Map<string, number>();
-  for (let last: { pattern: string; latest: number } | undefined = { pattern: "", latest: -1 }; last !== undefined; ) {
+  for (let last: { pattern: string; latest: number } | undefined = { pattern: "", latest: -1 }; last !== undefined;) {
     const rows = await countPart(store, last.pattern, last.latest);
     for (const { pattern, total } of rows) counts.set(pattern, (counts.get(pattern) ?? 0) + total);
     last = rows.at(-1);

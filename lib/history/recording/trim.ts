@@ -85,7 +85,7 @@ async function trim(
     [deleteHolds, 0],
     [deleteMeasurements, KEPT_MS],
   ] as const) {
-    for (let keptMs = retentionMs; keptMs > keptMsMin && (await measureExcess()) > 0; ) {
+    for (let keptMs = retentionMs; keptMs > keptMsMin && (await measureExcess()) > 0;) {
       keptMs = keptMs < KEPT_MS ? keptMsMin : Math.max(keptMsMin, keptMs / 2);
       for (const each of stores) await deleteBefore(each, now - keptMs, "size");
     }

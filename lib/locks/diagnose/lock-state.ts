@@ -40,11 +40,8 @@ export function toLockState(
   const { fingerprint } = verdict;
   const lastRenewedAt = hold.isRenewalUndated ? null : hold.lastRenewedAt;
   const keys = states.map(({ key }) => key);
-  // Node 20 is slow to add properties to an object that starts with a spread.
-  const { id, pathId } = lockIdsOf(resource);
   return {
-    id,
-    pathId,
+    ...lockIdsOf(resource),
     resource,
     readAt: context.readAt,
     layout: layout === null ? null : layoutOf(layout, verdict, known),

@@ -52,7 +52,6 @@ export class View {
       isBehind: progress.hasLongBacklog,
       clients,
       holders,
-      // Last, because on Node.js 20 each property after a leading spread is slow.
       ...contextOf(masters, { now, readAt: Math.round(wallClock()) }),
     };
   }

@@ -47,12 +47,10 @@ type Request = ReadOptions & Pick<ScanStep, "filter">;
 
 /** The keys that the script has read. `unmeasured` names the collections among them whose elements it left out. */
 type ScriptAnswer =
-  | { readonly kind: "scripted"; readonly readings: KeyReading[]; readonly unmeasured: Set<string> }
-  | Fault;
+  { readonly kind: "scripted"; readonly readings: KeyReading[]; readonly unmeasured: Set<string> } | Fault;
 
 type BatchAnswer =
-  | { readonly kind: "batch"; readonly byName: ReadonlyMap<string, KeyReading>; readonly roundTripMs: number }
-  | Fault;
+  { readonly kind: "batch"; readonly byName: ReadonlyMap<string, KeyReading>; readonly roundTripMs: number } | Fault;
 
 /** One value of a script's reply; null for false. */
 type Word = Bytes | number | null | readonly Word[];

@@ -13,9 +13,7 @@ const TOO_LARGE: WaiterAnswer = { kind: "error", reason: "the entries are too la
  * total for all channels.
  */
 export type Audience =
-  | WaiterSource
-  | { readonly kind: "shard_subscribers"; readonly channel: Bytes }
-  | { readonly kind: "patterns" };
+  WaiterSource | { readonly kind: "shard_subscribers"; readonly channel: Bytes } | { readonly kind: "patterns" };
 
 /** Counts the waiters in one source, and reads the first entries if the source is a queue. */
 export async function readWaiters(

@@ -1,8 +1,8 @@
 // Starts the installed command for main.cjs. As in ../main.mjs, the version of Node is checked before any other file is loaded.
 
-import { PACKAGE_RANGE, unsupportedNodeSentence } from "../node-version.mjs";
+import { unsupportedNodeSentence } from "../node-version.mjs";
 
-var problem = unsupportedNodeSentence(process.versions.node, PACKAGE_RANGE);
+var problem = unsupportedNodeSentence(process.versions.node);
 if (problem !== null) {
   console.error(problem);
   process.exitCode = 1;

@@ -44,7 +44,7 @@ export async function bundleCode(root, target) {
     platform: "node",
     external: ["ioredis"],
     resolve: { alias: { "@": root } },
-    transform: { target: "node20" },
+    transform: { target: "node26" },
     output: {
       dir: target,
       format: "cjs",

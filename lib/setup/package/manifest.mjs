@@ -1,7 +1,5 @@
 // The package.json files of the two packages, from that of the project.
 
-import { PACKAGE_RANGE } from "../node-version.mjs";
-
 /** @typedef {Record<string, any>} Manifest */
 
 /**
@@ -29,9 +27,8 @@ export function engineManifest(project) {
   return { name: `${name}-engine`, description, type: "commonjs", ...pick(project), dependencies, ...paths };
 }
 
-/** The built packages need none of the tools that limit the project's own `engines`. */
-function pick({ version, license, dependencies }) {
-  return { version, license, engines: { node: PACKAGE_RANGE }, dependencies };
+function pick({ version, license, engines, dependencies }) {
+  return { version, license, engines, dependencies };
 }
 
 /** The same paths, as seen from a folder of the project. */

@@ -75,14 +75,6 @@ const RUBY_PRELUDE = `for folder in "$root"/usr/lib/ruby/[0-9v]* "$root"/usr/lib
 done
 for folder in "$root"/usr/share/rubygems-integration/* "$root"/usr/lib/ruby/gems/*; do export GEM_PATH="$folder:$GEM_PATH"; done`;
 
-/** @param {string} version @returns {Program} */
-const node = (version) => ({
-  label: `Node.js ${version}`,
-  commands: ["node"],
-  check: ["-e", `process.exit(process.version.startsWith("v${version}.") ? 0 : 1)`],
-  sources: [conda(`nodejs=${version}`)],
-});
-
 /** @satisfies {Record<string, Program>} */
 const TABLE = {
   redis: {
@@ -312,10 +304,6 @@ const TABLE = {
     sources: [ruby("ruby", "ruby-sidekiq")],
     prelude: RUBY_PRELUDE,
   },
-  "node-20.19": node("20.19"),
-  "node-22": node("22"),
-  "node-24": node("24"),
-  "node-26": node("26"),
 };
 
 /** @typedef {keyof typeof TABLE} ProgramName */

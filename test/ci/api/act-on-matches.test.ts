@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { Redis } from "ioredis";
 import { beforeEach, expect, onTestFinished, test } from "vitest";
 import { createCaller } from "@/lib/api/run-endpoint";
@@ -223,7 +223,7 @@ test("whatever is typed and whatever changes after the preview, exactly the name
   let [tokens, removals] = [0, 0];
   const newToken = (): string => tokenOf(`token ${++tokens}`);
 
-  const property = fc.asyncProperty(world, async ({ locks, search, family, terms, separator }) => {
+  const property = fc.property(world, async ({ locks, search, family, terms, separator }) => {
     await everywhere(async (client) => client.del("none", ...(await client.keys("*:job:*"))));
     const seen = locks.filter(({ change }) => change !== "acquired later");
     for (const { name } of seen) await set(name, newToken());

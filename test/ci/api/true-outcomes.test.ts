@@ -1,7 +1,7 @@
 // Injects a fault at any step of a force-expire or a revoke, and compares the outcome with what the nodes have.
 
 import { randomUUID } from "node:crypto";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test, vi } from "vitest";
 import { AppError, resourceIdOf } from "@/lib/contract";
 import { AlertWorld, expectBriefHolds } from "../../support/console/alert-world";
@@ -135,7 +135,7 @@ test("an outcome is true, in the answer and in the audit log, whatever fails dur
     { ...plain, lock: "token", faults: onEveryNode({ step: "change", kind: "timeout" }) },
     { ...plain, lock: "token", faults: onEveryNode({ step: "change", kind: "unreachable" }) },
   ].map((example) => [example]);
-  await fc.assert(fc.asyncProperty(actions, check), { numRuns: runs(25, 100), examples, endOnFailure: true });
+  await fc.assert(fc.property(actions, check), { numRuns: runs(25, 100), examples, endOnFailure: true });
   expect([...seen]).toEqual(expect.arrayContaining(["expired", "revoked", "partial", "none"]));
 });
 

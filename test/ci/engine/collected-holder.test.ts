@@ -17,7 +17,7 @@ test("a holder whose instance was collected stays connected while its lock is va
   const child = spawn(process.execPath, ["--expose-gc", join(folder, "holder.mjs"), url]);
   onTestFinished(() => void child.kill());
   const lines = createInterface(child.stdout)[Symbol.asyncIterator]();
-  const tokens = Object.entries<string>(JSON.parse((await lines.next()).value));
+  const tokens = Object.entries<string>(JSON.parse((await lines.next()).value ?? ""));
   const listConnected = async (): Promise<string[]> => {
     const channels = await client.pubsub("CHANNELS");
     return tokens.filter(([, token]) => channels.includes(clientChannel(token.slice(0, 12)))).map(([name]) => name);
@@ -30,6 +30,6 @@ test("a holder whose instance was collected stays connected while its lock is va
   };
   await expect.poll(listAfterLinger, { interval: 500 }).toEqual(["client", "url", "extended"]);
   child.stdin.end();
-  expect((await lines.next()).value).toBe("0 instances left");
+  expect((await lines.next()).value ?? "").toBe("0 instances left");
   await expect.poll(() => child.exitCode).toBe(0);
 });

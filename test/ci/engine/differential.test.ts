@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { nodeId } from "@/lib/engine/core";
 import { SimulatedServer, VirtualClock } from "@/lib/engine/testing";
@@ -223,7 +223,7 @@ test.each([
   `asked $way, the simulated node answers and keeps what a real server does (seed ${SEED}, ${RUNS} runs)`,
   async (given) => {
     const seen = new Set<string>();
-    const property = fc.asyncProperty(turns(given.questionsMax), async (all) => {
+    const property = fc.property(turns(given.questionsMax), async (all) => {
       await server.client.flushall();
       const [real, simulated] = [realSide(), simulatedSide()];
       // From then on the server knows the scripts, those of single requests and that of many.

@@ -28,7 +28,7 @@ beforeAll(async () => {
     build: {
       ssr: "test/support/console/cluster-console.ts",
       outDir: folder,
-      target: "node20",
+      target: "node26",
       rollupOptions: { output: { entryFileNames: "cluster-console.mjs" } },
     },
   });

@@ -27,7 +27,7 @@ async function loseLock(nodes: number, loss: string, settings = {}) {
   await lockOnce(first);
   await lockOnce(second);
   const lock = await acquireWithout(first, LOCK, 60_000, servers.slice((nodes + 1) / 2));
-  await expect.poll(readHolds, SLOW).toMatchObject([{ client: { name: "first" } }]);
+  await expect.poll(() => readHolds(), SLOW).toMatchObject([{ client: { name: "first" } }]);
   await (loss === "restart" ? servers[0]?.restart() : world.redis.flushall());
   await untilVoting(second);
   const listDoubleHolders = () => cluster.incidents.list().filter(({ kind }) => kind === "double_holder");

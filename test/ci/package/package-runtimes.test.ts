@@ -1,4 +1,4 @@
-// The packed engine in programs of other people: each supported version of Node, unbundled and bundled.
+// The packed engine in programs of other people: unbundled and bundled.
 
 import { copyFileSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -7,16 +7,14 @@ import ioredis from "ioredis/package.json";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { runProgram } from "@/lib/setup/children.mjs";
 import { npmEnvironment } from "@/lib/setup/dependencies.mjs";
-import { requireProgram } from "@/lib/setup/programs/find.mjs";
 import project from "@/package.json";
-import { NODE_VERSIONS } from "../../support/console/installed";
 import { makePackages } from "../../support/console/packages";
 import { startRedisServers, type TestServers } from "../../support/servers/redis-server";
 import { IS_SOAK } from "../../support/soak";
 
 /** The oldest that the package allows, and the newest. */
 const IOREDIS = ["5.4.0", ioredis.version];
-const BUNDLERS = ["esbuild@0.28.2", ...(IS_SOAK ? ["webpack@5.114.1", "webpack-cli@7.3.3"] : [])];
+const BUNDLERS = ["esbuild@0.28.2", ...(IS_SOAK ? ["webpack@5.114.6", "webpack-cli@8.1.2"] : [])];
 const INSTALL = ["install", "--prefer-offline", "--no-audit"];
 const INSTALL_MS_MAX = 300_000;
 const RUN_MS_MAX = 30_000;
@@ -83,31 +81,16 @@ afterAll(async () => {
 const PROGRAMS = ["module.mjs", "common.cjs", "esbuild.cjs", "esbuild.mjs", ...(IS_SOAK ? ["webpack.cjs"] : [])];
 const TRACING = IOREDIS.flatMap((client) => ["traced", "untraced"].map((mode) => ({ client, mode })));
 
-/** The soak runs each case with every version of Node.js. In CI the versions take turns. */
-function withNodeVersions<Case>(cases: readonly Case[]) {
-  return cases.flatMap((each, index) =>
-    NODE_VERSIONS.filter((_, at) => IS_SOAK || at === index % NODE_VERSIONS.length).map(
-      (version) => [version, each] as const,
-    ),
-  );
-}
+test.for(PROGRAMS)("%s takes and releases a lock on three masters", async (program) => {
+  const urls = servers.servers.map(({ url }) => url);
+  expect(await run(folder, RUN_MS_MAX, process.execPath, program, ...urls)).toBe("true\n");
+});
 
-test.for(withNodeVersions(PROGRAMS))(
-  "in Node %s, %s takes and releases a lock on three masters",
-  async ([version, program]) => {
-    const urls = servers.servers.map(({ url }) => url);
-    expect(await run(folder, RUN_MS_MAX, requireProgram(`node-${version}`), program, ...urls)).toBe("true\n");
-  },
-);
-
-test.for(withNodeVersions(TRACING))(
-  "in Node %s, with ioredis %o, every kind of lock is in the client's keyspace",
-  async ([version, { client, mode }]) => {
-    const words = ["traced.cjs", mode, ...servers.servers.map(({ url }) => url)];
-    const output = await run(join(folder, client), RUN_MS_MAX, requireProgram(`node-${version}`), ...words);
-    const names = ["app:fair", "app:fenced", "app:größe", "app:plain"];
-    // ioredis 5.4 has no tracing channel.
-    const spans = mode === "traced" && client !== "5.4.0" ? names : [];
-    expect(JSON.parse(output)).toEqual({ held: names, left: [], spans, openSpans: 0 });
-  },
-);
+test.for(TRACING)("with ioredis %o, every kind of lock is in the client's keyspace", async ({ client, mode }) => {
+  const words = ["traced.cjs", mode, ...servers.servers.map(({ url }) => url)];
+  const output = await run(join(folder, client), RUN_MS_MAX, process.execPath, ...words);
+  const names = ["app:fair", "app:fenced", "app:größe", "app:plain"];
+  // ioredis 5.4 has no tracing channel.
+  const spans = mode === "traced" && client !== "5.4.0" ? names : [];
+  expect(JSON.parse(output)).toEqual({ held: names, left: [], spans, openSpans: 0 });
+});

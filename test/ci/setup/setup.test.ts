@@ -48,7 +48,7 @@ describe("npm start on a machine where it cannot work", () => {
     expect(stderr.trim()).toMatch(new RegExp(`^Port ${port} is already in use. .* PORT=\\d+ npm start$`));
   });
 
-  it.each(["18.20.4", "22.11.0"])(
+  it.each(["18.20.4", "24.11.0"])(
     "refuses Node %s, before it loads anything that an old Node cannot read",
     async (node) => {
       await inFolder((folder) => {
@@ -59,7 +59,7 @@ describe("npm start on a machine where it cannot work", () => {
         );
         const { status, stdout, stderr } = run(["--require", stub, MAIN, "start"]);
         expect({ status, stdout }).toEqual({ status: 1, stdout: "" });
-        expect(stderr.trim()).toMatch(/^Redlock Console needs Node 20\.19 .*22\.12 .*24\.0 or newer; .*$/);
+        expect(stderr.trim()).toMatch(/^Redlock Console needs Node 26 or newer; .*$/);
         expect(stderr).toContain(`this is Node ${node}.`);
       });
     },

@@ -1,7 +1,7 @@
 // Replays what real Redlock libraries sent to five masters, and compares the join with the workers' own log.
 // The `frameworks` benchmark records them: see test/tools/bench/README.md.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { listFindings, toTimeline, wordFinding } from "@/lib/trace";
 import type { Join } from "@/lib/trace/join/join";
@@ -100,9 +100,9 @@ describe.each(REDLOCK_LIBRARIES.flatMap((library) => [library, `${library}-one-d
     expectTruth(replayJoined(recording));
   });
 
-  test("skewed clocks change none of that", () => {
+  test("skewed clocks change none of that", async () => {
     const clocks = fc.array(CLOCK, { minLength: 5, maxLength: 5 });
-    fc.assert(
+    await fc.assert(
       fc.property(clocks, (each) => expectTruth(replayJoined(recording, each))),
       { numRuns: 5 },
     );

@@ -78,7 +78,7 @@ test("a viewer's search or cursor reveals no part of the ID", async () => {
   await redis.set("zone:lock", "3f2a9c1b-77d0-4e1a-9b3c-5d6e7f8a9b0d", "EX", 600);
   await settled();
   const names: string[] = [];
-  for (let cursor = ""; cursor !== null; ) {
+  for (let cursor = ""; cursor !== null;) {
     const page = await call("viewer", `locks?sort=resource&limit=1${cursor && `&cursor=${cursor}`}`);
     names.push(page.locks[0].resource);
     cursor = page.nextCursor;

@@ -1,5 +1,5 @@
 import { posix } from "node:path";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { forceExpireAnswerSchema } from "@/lib/api/actions";
 import { nodeParamsSchema } from "@/lib/api/actions/input";
@@ -32,8 +32,8 @@ function forward(path: string, rewrites: typeof REWRITES): string {
   ).pathname;
 }
 
-test("a link and a pathId name their lock behind any chain of proxies", () => {
-  fc.assert(
+test("a link and a pathId name their lock behind any chain of proxies", async () => {
+  await fc.assert(
     fc.property(names, proxies, (name, rewrites) => {
       const { id, pathId } = lockIdsOf(name);
       for (const path of [getLockPath(id), `/locks/${encodeURIComponent(pathId)}`])
@@ -45,7 +45,7 @@ test("a link and a pathId name their lock behind any chain of proxies", () => {
 
 test("a lock of any name is read and force-expired behind a proxy, and its id still works without one", async () => {
   await fc.assert(
-    fc.asyncProperty(texts, async (resource) => {
+    fc.property(texts, async (resource) => {
       const id = resourceIdOf(resource);
       const send = (endpoint: string, body?: object): Promise<Response> => {
         const { method, path } = formatRequest(endpoint, { id });

@@ -31,7 +31,7 @@ test("a trace calls a command invalid exactly if Redis rejects it: alone, in a s
   };
   const readUntil = async (marker: string, reader?: CallReader): Promise<void> => {
     await client.echo(marker);
-    for (let line = await lines.next(); !line.value.endsWith(`"${marker}"`); line = await lines.next())
+    for (let line = await lines.next(); !line.done && !line.value.endsWith(`"${marker}"`); line = await lines.next())
       reader?.add(toMonitorLine(line.value), 0);
     reader?.end();
   };

@@ -1,7 +1,7 @@
 import { once } from "node:events";
 import { connect } from "node:net";
 import { createInterface } from "node:readline";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { Redis } from "ioredis";
 import { assert, expect, onTestFinished, test } from "vitest";
 import type { KeyReading } from "@/lib/masters";
@@ -61,7 +61,7 @@ test("after random commands, a trace agrees with the server on the holder, or sa
   const lines = createInterface(socket)[Symbol.asyncIterator]();
   const step = fc.tuple(fc.constantFrom(...clients), fc.constantFrom(...BY_ANYONE, ...BY_HOLDER));
   let named = 0;
-  for (const sequence of fc.sample(fc.array(step, { minLength: 2, maxLength: 12 }), { seed: 1, numRuns: 500 })) {
+  for (const sequence of await fc.sample(fc.array(step, { minLength: 2, maxLength: 12 }), { seed: 1, numRuns: 500 })) {
     const log: string[] = [];
     for (const [{ redis, value }, command] of sequence) {
       if (BY_HOLDER.includes(command) && (await admin.get("k")) !== value) continue;
@@ -72,7 +72,7 @@ test("after random commands, a trace agrees with the server on the holder, or sa
     await admin.del("end", "k", "other");
     const traffic = new Traffic("k", { readBefore: () => toReading(null), showsScripts: () => true });
     const reader = new CallReader(0, (call) => traffic.add(call));
-    for (let line = await lines.next(); !line.value.includes('"del" "end"'); line = await lines.next())
+    for (let line = await lines.next(); !line.done && !line.value.includes('"del" "end"'); line = await lines.next())
       reader.add(toMonitorLine(line.value), 0);
     reader.end();
     const story = traffic.list()[0]?.trace.summarize(toReading(value), false, 1000);

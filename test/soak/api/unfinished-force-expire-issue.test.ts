@@ -44,7 +44,7 @@ test("locks that end while a request waits for the database are left out of its 
   const { inventory, status } = await getCluster();
   const waiting = await inventory.issues(status());
   await everywhere((client) => client.del("invoice:7", "lock:forever"));
-  await expect.poll(list, POLL).toMatchObject({ total: 0 });
+  await expect.poll(() => list(), POLL).toMatchObject({ total: 0 });
   expect(waiting.list().causes.flatMap(({ items }) => items)).toEqual([]);
 });
 

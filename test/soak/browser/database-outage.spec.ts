@@ -88,7 +88,7 @@ function startTraffic(url: string) {
     },
     async readAuditLog(): Promise<AuditEntry[]> {
       const entries: AuditEntry[] = [];
-      for (let query = ""; ; ) {
+      for (let query = ""; ;) {
         const { data } = await request<{ entries: AuditEntry[]; nextCursor: string | null }>(
           `/audit?limit=500${query}`,
         );

@@ -2,16 +2,15 @@
 
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { mkdtempSync } from "node:fs";
+import { existsSync, mkdtempSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { join, resolve } from "node:path";
 import { expect, type TestContext } from "vitest";
 import { findOnPath, runProgram } from "@/lib/setup/children.mjs";
-import { ensurePrograms } from "@/lib/setup/programs/ensure.mjs";
-import { cacheFolder, requireProgram } from "@/lib/setup/programs/find.mjs";
+import { cacheFolder } from "@/lib/setup/programs/find.mjs";
 import { skipOnThisMachine } from "../../support/skip";
 
-export const CACHE = join(cacheFolder(), "deploy");
+export const CACHE = join(cacheFolder(), `deploy-${process.version}`);
 /** The first run bootstraps Debian and builds two packages. */
 export const TRIAL_MS_MAX = 1_800_000;
 const CLEANUP_MS_MAX = 120_000;
@@ -42,9 +41,9 @@ export const onHost = createShell();
 export async function bootDebian(context: TestContext, ...parts: ("slim" | "released")[]): Promise<Debian> {
   if (process.getuid?.() !== 0 || findOnPath(["apt-get"]) === null)
     skipOnThisMachine(context, "booting a Debian system needs root and apt");
-  await ensurePrograms(["node-24"]);
-  const node = await onHost(`"${requireProgram("node-24")}" -p 'path.resolve(process.execPath, "../..")'`);
-  if (node === "/usr") skipOnThisMachine(context, "the system's own Node.js 24 cannot be copied into another system");
+  const node = resolve(process.execPath, "../..");
+  if (process.config.variables.node_shared_openssl || !existsSync(join(node, "lib/node_modules/npm")))
+    skipOnThisMachine(context, "only an official build of Node.js can be copied into another system");
   await onHost(`bash test/soak/deploy/prepare.sh "${CACHE}" "${node}" server ${parts.join(" ")}`);
   const folder = mkdtempSync(join(tmpdir(), "redlock-deploy-"));
   context.onTestFinished(async () => void (await onHost(`rm -rf --one-file-system ${folder}`)), CLEANUP_MS_MAX);

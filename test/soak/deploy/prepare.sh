@@ -9,21 +9,17 @@ install_packages() {
   apt-get install -y --no-install-recommends "$@"
 }
 
-# debian NAME [OPTION]: a root file system with Node.js
+# debian NAME [PACKAGES]: a root file system with Node.js
 debian() {
   [ -e "$cache/$1" ] && return
   local draft
   draft=$(mktemp -d "$cache/draft-XXXXXX")
   chmod 755 "$draft"
   # In a mount namespace, so that an interruption leaves nothing mounted.
-  unshare --mount debootstrap --variant=minbase "${@:2}" bookworm "$draft"
+  unshare --mount debootstrap --variant=minbase --include="libatomic1${2:+,$2}" bookworm "$draft"
   rm -f "$draft"/var/cache/apt/archives/*.deb
-  cp -a "$node" "$draft/opt/node"
-  chmod -R a+rX "$draft/opt/node"
-  ln -s /opt/node/bin/{npm,npx} "$draft/usr/local/bin/"
-  # conda's build looks for openssl.cnf where it was installed, in root's home, and exits if it may not.
-  printf '#!/bin/sh\nOPENSSL_CONF=/dev/null exec /opt/node/bin/node "$@"\n' >"$draft/usr/local/bin/node"
-  chmod 755 "$draft/usr/local/bin/node"
+  (cd "$node" && cp -a --parents bin/{node,npm,npx} lib/node_modules/npm "$draft/usr/local")
+  chmod -R a+rX "$draft/usr/local"
   # It has no network, so the tests fill npm's cache.
   echo offline=true >"$draft/root/.npmrc"
   mv "$draft" "$cache/$1"
@@ -31,7 +27,7 @@ debian() {
 
 server() {
   hash debootstrap systemd-nspawn || install_packages debootstrap systemd-container
-  debian server --include=systemd,systemd-sysv,libnss-systemd,dbus,procps,curl,redis-server,postgresql
+  debian server systemd,systemd-sysv,libnss-systemd,dbus,procps,curl,redis-server,postgresql
 }
 
 # A stand-in for the image's base.

@@ -1,2 +1,2 @@
-// Every program with every version of Node.js.
+// Also the program that webpack bundles.
 import "../../ci/package/package-runtimes.test";

@@ -1,4 +1,4 @@
-// A fresh checkout, with Node.js as people install it.
+// A fresh checkout.
 
 import { spawn } from "node:child_process";
 import { once } from "node:events";
@@ -7,7 +7,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, expect, onTestFinished, test } from "vitest";
 import { runProgram } from "@/lib/setup/children.mjs";
-import { environmentOf, INSTALL_MS_MAX, ROOT, run } from "../../support/console/installed";
+import { environment, INSTALL_MS_MAX, ROOT, run } from "../../support/console/installed";
 import { until } from "../../support/until";
 
 const FIRST_START_MS_MAX = 20 * 60_000;
@@ -23,7 +23,7 @@ test("npm start serves five voting nodes without the packages of the tests, whic
   await run(ROOT, "git", "archive", `--output=${join(base, "head.tar")}`, "HEAD");
   await run(cwd, "tar", "-xf", join(base, "head.tar"));
 
-  const env = { ...environmentOf("22"), PORT: "0" };
+  const env = { ...environment, PORT: "0" };
   const child = spawn("npm", ["start"], { cwd, env });
   const closed = once(child, "close");
   onTestFinished(async () => {

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import type { WorldPlan } from "../../support/engine/redlock-world";
 import { faultPlans } from "../../support/engine/world-plans";
@@ -21,9 +21,16 @@ test.each([
     if (mutant === undefined) throw new Error(`no mutant ${name}`);
     const { brokenByFaults } = await loadStage(mutant.edits);
     const isSound = async (plan: WorldPlan): Promise<boolean> => (await brokenByFaults(plan)).length === 0;
-    const details = await fc.check(fc.asyncProperty(faultPlans, isSound), { seed: SEED, numRuns: RUNS });
-    const [plan] = details.counterexample ?? [];
-    if (plan === undefined) throw new Error(`not found in ${details.numRuns} runs`);
+    const found = Promise.withResolvers<WorldPlan | undefined>();
+    await fc.assert(fc.property(faultPlans, isSound), {
+      seed: SEED,
+      numRuns: RUNS,
+      // The default ones would throw the counterexample.
+      noDefaultPlugins: true,
+      plugins: [() => ({ onAllRunsComplete: ({ counterexample }) => found.resolve(counterexample?.[0]) })],
+    });
+    const plan = await found.promise;
+    if (plan === undefined) throw new Error(`not found in ${RUNS} runs`);
     expect(plan.faults.length, JSON.stringify(plan.faults)).toBeLessThanOrEqual(most);
     // What is left is whole: the same plan breaks it again.
     expect(await isSound(plan)).toBe(false);

@@ -1,17 +1,13 @@
-import { execFileSync, spawn } from "node:child_process";
+import { spawn } from "node:child_process";
 import { mkdtempSync, writeFileSync } from "node:fs";
-import { delimiter, dirname, join } from "node:path";
+import { join } from "node:path";
 import { expect } from "vitest";
 import type { Cluster } from "@/lib/contract";
 import { runProgram } from "@/lib/setup/children.mjs";
 import { npmEnvironment } from "@/lib/setup/dependencies.mjs";
-import { requireProgram } from "@/lib/setup/programs/find.mjs";
-import { IS_SOAK } from "../soak";
 import { until } from "../until";
 
 export const ROOT = process.cwd();
-/** Versions on conda-forge, from the oldest that the package allows. */
-export const NODE_VERSIONS = IS_SOAK ? (["20.19", "22", "24", "26"] as const) : (["20.19", "26"] as const);
 export const INSTALL_MS_MAX = 300_000;
 export const START_MS_MAX = 120_000;
 /** No server listens there. */
@@ -73,10 +69,4 @@ export async function startConsole(folder: string) {
     throw new Error(`The console did not start:\n${printed}`, { cause: error });
   }
   return { url: url() ?? "", request, stop };
-}
-
-/** An environment in which `node` and `npm` are those of one release. */
-export function environmentOf(version: (typeof NODE_VERSIONS)[number]) {
-  const node = execFileSync(requireProgram(`node-${version}`), ["-p", "process.execPath"], { encoding: "utf8" });
-  return { ...environment, PATH: `${dirname(node.trim())}${delimiter}${process.env.PATH}` };
 }

@@ -49,7 +49,7 @@ export async function compileManual(urls: readonly string[]): Promise<ManualProg
         { find: /^@(?=\/)/, replacement: root },
       ],
     },
-    build: { ssr: true, outDir, minify: false, target: "node20", rollupOptions: { input } },
+    build: { ssr: true, outDir, minify: false, target: "node26", rollupOptions: { input } },
   });
   const urlOf = (name: string): string => pathToFileURL(join(outDir, `${name}.js`)).href;
   return {

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect } from "vitest";
 import { World, type WorldPlan } from "./redlock-world";
 
@@ -10,7 +10,7 @@ import { World, type WorldPlan } from "./redlock-world";
  */
 export async function expectSound(plans: fc.Arbitrary<WorldPlan>, seed: number, runs: number): Promise<void> {
   let grants = 0;
-  const property = fc.asyncProperty(plans, async (given) => {
+  const property = fc.property(plans, async (given) => {
     const world = new World(given);
     const history = await world.run();
     grants += history.grants;

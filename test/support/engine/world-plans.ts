@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { WorldPlan } from "./redlock-world";
 
 /** How long schedules are, and how much goes wrong in them. */

@@ -5,7 +5,7 @@ import { Redlock as SesamecareRedlock } from "@sesamecare-oss/redlock";
 import { Redis } from "ioredis";
 import { createClient } from "redis";
 import { RedlockMutex } from "redis-semaphore";
-import { loadRedlockUniversal } from "./redlock-universal";
+import { createLock, createRedlock, IoredisAdapter } from "redlock-universal";
 
 const TTL_MS = 60_000;
 const RETRY_MS = 20;
@@ -33,7 +33,6 @@ type Redlock5 = new (
 type NpmRedisLock = (client: unknown, retryDelay: number) => (name: string, timeoutMs: number) => Promise<unknown>;
 
 const require = createRequire(import.meta.url);
-const { createLock, createRedlock, IoredisAdapter } = await loadRedlockUniversal();
 
 /** Opens every library on the servers, those that know only one server on the first. Call `close` in `afterAll`. */
 export async function openLockLibraries(

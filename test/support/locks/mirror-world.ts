@@ -91,7 +91,7 @@ export class MirrorWorld {
   /** Every lock of the list, page by page. */
   async locks(): Promise<readonly LockState[]> {
     const locks: LockState[] = [];
-    for (let cursor: string | undefined; ; ) {
+    for (let cursor: string | undefined; ;) {
       const query = locksQuerySchema.parse({
         sort: "resource",
         limit: 500,
@@ -175,7 +175,7 @@ export async function commandCounts(client: Redis): Promise<ReadonlyMap<string, 
 
 async function readPlainly(client: Redis): Promise<Map<string, PlainReading>> {
   const keys = new Set<string>();
-  for (let cursor = "0"; ; ) {
+  for (let cursor = "0"; ;) {
     const [next, found] = await client.scan(cursor, "COUNT", 1000);
     for (const key of found) keys.add(key);
     if (next === "0") break;

@@ -65,7 +65,7 @@ export async function run(words: readonly string[]): Promise<readonly BenchRow[]
     });
     const waits: number[] = [];
     let sharePerTenSeconds: number | null = null;
-    for (let held = 0; held < locks; ) {
+    for (let held = 0; held < locks;) {
       const dueAt = performance.now() + REQUEST_EVERY_MS;
       await sleep(REQUEST_EVERY_MS);
       const { counts, tookMs } = await ask(dueAt);

@@ -99,7 +99,7 @@ function change(setup: Setup): Promise<readonly BenchRow[]> {
   const measure = async (running: RunningConsole, servers: readonly TestServer[], page: OpenPage) => {
     const [changes, actions]: [number[], number[]] = [[], []];
     await during(startLoad(servers, 100, setup.holdMs), async () => {
-      for (const endAt = performance.now() + setup.forMs; performance.now() < endAt; ) {
+      for (const endAt = performance.now() + setup.forMs; performance.now() < endAt;) {
         // At any point of the console's turn.
         await sleep(500 * Math.random());
         const [name, token] = [`lock:shown:${changes.length}`, randomBytes(16).toString("hex")];
@@ -136,7 +136,7 @@ async function post<Data>(running: RunningConsole, path: string, input: unknown)
 function acquire(setup: Setup): Promise<readonly BenchRow[]> {
   const measure = async (running: RunningConsole, forMs: number): Promise<readonly number[]> => {
     const times: number[] = [];
-    for (const endAt = performance.now() + forMs; performance.now() < endAt; ) {
+    for (const endAt = performance.now() + forMs; performance.now() < endAt;) {
       await sleep(100 * Math.random());
       const input = { resources: [`lock:api:${randomBytes(4).toString("hex")}`], ttlMs: 2000 };
       const startedAt = performance.now();

@@ -59,7 +59,7 @@ async function post<Data>(running: RunningConsole, path: string, input: unknown)
 /** The median of at least three runs. @param prepare returns the work that is timed */
 async function timeRepeatedly(forMs: number, prepare: () => Promise<() => Promise<unknown>>): Promise<number> {
   const times: number[] = [];
-  for (const endAt = performance.now() + forMs; performance.now() < endAt || times.length < 3; ) {
+  for (const endAt = performance.now() + forMs; performance.now() < endAt || times.length < 3;) {
     const work = await prepare();
     await sleep(100 + 200 * Math.random());
     const startedAt = performance.now();

@@ -60,7 +60,7 @@ export async function run(words: readonly string[]): Promise<readonly Row[]> {
 /** One lock after another for so long. @returns how long each acquire took, milliseconds */
 async function waitsOf(subject: Subject, forMs: number): Promise<readonly number[]> {
   const waits: number[] = [];
-  for (const end = performance.now() + forMs; performance.now() < end; ) {
+  for (const end = performance.now() + forMs; performance.now() < end;) {
     const askedAt = performance.now();
     const release = await subject.take("bench:lone");
     waits.push(performance.now() - askedAt);

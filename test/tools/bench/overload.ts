@@ -77,7 +77,7 @@ async function repeat(
   work: (run: number) => Promise<unknown>,
 ): Promise<{ times: number[]; failed: number }> {
   const result = { times: [] as number[], failed: 0 };
-  for (const endAt = performance.now() + forMs; performance.now() < endAt && result.times.length < TARGETS; ) {
+  for (const endAt = performance.now() + forMs; performance.now() < endAt && result.times.length < TARGETS;) {
     await sleep(500 + 500 * Math.random());
     const startedAt = performance.now();
     await work(result.times.length).catch((error) => {

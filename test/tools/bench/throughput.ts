@@ -113,7 +113,7 @@ async function measure(
   const cpuBefore = process.cpuUsage();
   const startedAt = performance.now();
   const work = async (worker: number): Promise<void> => {
-    for (let now = performance.now(); now - startedAt < forMs; ) {
+    for (let now = performance.now(); now - startedAt < forMs;) {
       const before = now;
       await cycle(subject, `bench:${worker}`);
       now = performance.now();

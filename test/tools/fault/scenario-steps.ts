@@ -15,7 +15,7 @@ const GRANTED_WITHIN_MS = 5000;
 export async function tryUntilGranted(client: LockClient, ttlMs: number, withinMs: number): Promise<Tried> {
   const startedAt = nowMs();
   let refusal = "";
-  for (const end = startedAt + withinMs; nowMs() < end; ) {
+  for (const end = startedAt + withinMs; nowMs() < end;) {
     const tried = await settledWithin(client.acquire(RESOURCE, ttlMs), end - nowMs());
     const tookMs = nowMs() - startedAt;
     if (tried?.kind === "fulfilled") return { lock: tried.value, refusal, tookMs };

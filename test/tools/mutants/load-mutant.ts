@@ -67,7 +67,7 @@ async function startCompiler(): Promise<RunnableDevEnvironment> {
     envFile: false,
     logLevel: "error",
     environments,
-    oxc: { target: "node20" },
+    oxc: { target: "node26" },
   } as const;
   const config = await resolveConfig({ ...options, resolve: { alias: { "@": root } }, plugins: [mutate] }, "serve");
   const environment = createRunnableDevEnvironment("mutants", config, { hot: false, runnerOptions: { hmr: false } });

@@ -1,6 +1,6 @@
 // Loaded with a mutated engine beneath it: everything here, the simulation included, runs on that engine.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { World, type WorldPlan } from "../../support/engine/redlock-world";
 import { faultPlans, stepPlans } from "../../support/engine/world-plans";
 import "../../unit/engine/core/acquire.test";
@@ -33,7 +33,7 @@ const TRIALS = {
 /** What random faults show to be broken, in words; null for a sound engine. */
 export async function brokenByRandom(kind: keyof typeof TRIALS): Promise<string | null> {
   const { plans, runs, broken } = TRIALS[kind];
-  for (const [run, plan] of fc.sample(plans, { seed: SEED, numRuns: runs }).entries()) {
+  for (const [run, plan] of (await fc.sample(plans, { seed: SEED, numRuns: runs })).entries()) {
     const [words] = await broken(plan);
     if (words !== undefined) return `run ${run}: ${words}`;
   }

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { playGuardWorlds } from "../../support/engine/guard-world";
 import { World, type WorldPlan } from "../../support/engine/redlock-world";
 import {
@@ -65,7 +65,7 @@ export async function simulate({
   for (let done = 0; done < schedules; done += PORTION) {
     const numRuns = Math.min(PORTION, schedules - done);
     const isAboutFences = (done / PORTION) % STEP_EVERY === STEP_EVERY - 1;
-    for (const plan of fc.sample(isAboutFences ? steps : faults, { seed: (seed + done) | 0, numRuns })) {
+    for (const plan of await fc.sample(isAboutFences ? steps : faults, { seed: (seed + done) | 0, numRuns })) {
       const { broken, granted } = await play(plan);
       grants += granted;
       violations += broken.length;

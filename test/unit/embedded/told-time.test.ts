@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { withMovedTime } from "@/lib/embedded/link";
 
@@ -16,10 +16,10 @@ test("microseconds carry over to seconds, both ways", () => {
   expect(told(answer(1_765_000_000, 500), -1)).toBe(answer(1_764_999_999, 999_500));
 });
 
-test("nothing is moved by nothing, and any bytes without an answer to TIME pass", () => {
+test("nothing is moved by nothing, and any bytes without an answer to TIME pass", async () => {
   const bytes = Buffer.from(answer(1_765_000_000, 5));
   expect(withMovedTime(bytes, 0)).toBe(bytes);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.uint8Array(), fc.integer({ min: -100_000, max: 100_000 }), (raw, ms) => {
       const piece = Buffer.from(raw);
       return withMovedTime(piece, ms) === piece;

@@ -107,7 +107,7 @@ test("a stop ends a long trim, and logs no failure", async () => {
 
   const stop = startRecording(world, store);
   // Reads queue with the trim's transactions, so this ends after the first of ten.
-  for (let isThere = true; isThere; ) isThere = await hasRow(0);
+  for (let isThere = true; isThere;) isThere = await hasRow(0);
   await stop();
   await store.runInTurn(async () => undefined);
   expect(await hasRow(rows.length - 2)).toBe(true);

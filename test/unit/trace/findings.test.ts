@@ -1,6 +1,6 @@
 // Each row of the table of findings, with a fault and the nearest healthy program.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { concealFinding, wordFinding } from "@/lib/trace";
 import { RULES } from "@/lib/trace/find/rules";
@@ -588,7 +588,7 @@ describe("two unnamed processes on one host", () => {
   });
 });
 
-test("a contended pool that releases with DEL over any connection is not accused", () => {
+test("a contended pool that releases with DEL over any connection is not accused", async () => {
   const port = fc.integer({ min: 1, max: 8 });
   const holds = fc.array(fc.tuple(port, fc.array(port, { maxLength: 3 }), port), { minLength: 15, maxLength: 30 });
   const property = fc.property(holds, (turns) => {
@@ -600,7 +600,7 @@ test("a contended pool that releases with DEL over any connection is not accused
     });
     expect(findings.filter(({ level }) => level !== "remark")).toEqual([]);
   });
-  fc.assert(property, { numRuns: 200 });
+  await fc.assert(property, { numRuns: 200 });
 });
 
 test("waiting for one holder, or for the consumer of a flag, is no saturation", () => {
@@ -730,7 +730,7 @@ describe("the join", () => {
   });
 });
 
-test("no two sentences of an answer disagree on who held the lock", () => {
+test("no two sentences of an answer disagree on who held the lock", async () => {
   const step = fc.record({
     host: fc.constantFrom(11, 12, 13),
     action: fc.constantFrom("acquire", "acquire", "extend", "release", "release", "delete"),
@@ -757,7 +757,7 @@ test("no two sentences of an answer disagree on who held the lock", () => {
     for (const [, host] of text.matchAll(/None of the \d+ attempts of (\S+) had/g))
       expect(rows.filter((row) => row.startsWith(`${host} `)).join(), text).not.toMatch(/attempts: \d+ had a quorum/);
   });
-  fc.assert(property, { numRuns: 400 });
+  await fc.assert(property, { numRuns: 400 });
 });
 
 test("a DEL on one node does not release a hold from before the trace on three", () => {

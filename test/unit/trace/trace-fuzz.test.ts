@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { ClientList } from "@/lib/masters/trace/client-list";
 import { Traffic } from "@/lib/trace/effect/traffic";
@@ -42,8 +42,8 @@ function splitWords(line: string): string[] {
   return matches.flatMap(([, word = "", end]) => (end === '"' ? word : []));
 }
 
-test("any bytes are read as they were sent and counted without escapes, however the chunks cut them", () => {
-  fc.assert(
+test("any bytes are read as they were sent and counted without escapes, however the chunks cut them", async () => {
+  await fc.assert(
     fc.property(fc.array(fc.array(bytes, { maxLength: 6 }), { maxLength: 5 }), chunkSizes, (commands, sizes) => {
       const output = commands.map((args) => print(["SET", ...args])).join("");
       expect(readCalls(output, sizes).map(({ args }) => args.map(unescapeBytes))).toEqual(commands);
@@ -55,12 +55,12 @@ test("any bytes are read as they were sent and counted without escapes, however 
   );
 });
 
-test("cut and damaged lines have the words of the reference, and do not affect the next line", () => {
+test("cut and damaged lines have the words of the reference, and do not affect the next line", async () => {
   const command = fc.constantFrom("SET", "EVAL", "DEL", "HELLO", "CLIENT", "PEXPIRE", "MULTI");
   const damaged = fc
     .tuple(command, fc.array(bytes, { maxLength: 5 }), fc.nat(150), bytes)
     .map(([name, args, length, noise]) => `${print([name, ...args]).slice(0, length)}${noise}`);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(damaged, { maxLength: 5 }), chunkSizes, (lines, sizes) => {
       const output = `${lines.join("\n")}\n${print(["GET", "last"])}`;
       const expected = output.split("\n").slice(0, -1).map(splitWords);
@@ -122,7 +122,7 @@ test("only the application's commands count toward the budget and a backlog", ()
   expect([reader.applicationBytes, reader.isBehind]).toEqual([from("10.0.0.4:1", "GET", "k").length - 1, false]);
 });
 
-test("cut and binary lines of CLIENT LIST have the fields of the reference", () => {
+test("cut and binary lines of CLIENT LIST have the fields of the reference", async () => {
   const text = fc.string({ unit: fc.oneof(anyByte, fc.constantFrom("addr=", "name=", "age=9", "=", '"', "\\")) });
   const value = text.map((each) => each.replace(/\s/g, ""));
   const seconds = fc.oneof(fc.nat().map(String), value);
@@ -133,7 +133,7 @@ test("cut and binary lines of CLIENT LIST have the fields of the reference", () 
     );
   const toText = (field = ""): string | null => field.replace(/[^!-~]/g, "?") || null;
   const toMs = (field = ""): number => (/^\d{1,12}$/.test(field) ? 1000 * Number(field) : 0);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(line), fc.constantFrom("\n", "\r\n"), (lines, end) => {
       const expected = new Map<string, object>();
       for (const each of lines) {

@@ -64,15 +64,7 @@ export const refusalsSchema = z.strictObject({
 
 /** Why a connection may have closed. Only `unexpected` raises an issue. */
 export type CloseCause =
-  | "unexpected"
-  | "replaced"
-  | "idle"
-  | "timeout"
-  | "server"
-  | "console"
-  | "unobserved"
-  | "unlearned"
-  | "usual";
+  "unexpected" | "replaced" | "idle" | "timeout" | "server" | "console" | "unobserved" | "unlearned" | "usual";
 
 /** A connection of a hold's owner to one node: an open one, or else the last. Its times are those of its `HoldRecord`. This is a stored format. */
 export interface RecordedConnection extends Pick<HolderConnection, "name" | "library" | "status" | "closedAt"> {

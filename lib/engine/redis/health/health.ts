@@ -257,8 +257,8 @@ export class Health {
     const { evictedKeys, loadedKeys, deletes, replicationOffset, promotionOffset } = this.#facts;
     const { isCluster, flushes: ofAll, databaseFlushes } = this.#facts;
     const flushes = isCluster && ofAll !== null ? ofAll + (databaseFlushes ?? 0) : ofAll;
-    // Node 20 is slow to add properties to an object that starts with a spread.
-    return Object.assign(votingStatus(outlook), {
+    return {
+      ...votingStatus(outlook),
       isReconnecting: this.#isReconnecting,
       holdsBackScripts: outlook.holdsBackScripts,
       role: this.#facts.role,
@@ -291,7 +291,7 @@ export class Health {
       ...unknownsOf(this.#facts, this.guard.isFull ? this.#figures.configRefusal : null),
       isCluster: this.#facts.isCluster,
       replicationId: this.#facts.replicationId,
-    });
+    };
   }
 
   /**

@@ -26,7 +26,7 @@ export class Rotation {
   /** Returns the current rows of the next batch of matching locks. @param list is called when a round starts */
   take(now: number, list: () => Round, matches: (row: LockRow) => boolean = () => true): LockRow[] {
     const batch = new Set<LockRow>();
-    for (let skipped = 0, hasStarted = false; batch.size < this.#batchSize && skipped < SKIPPED_MAX; ) {
+    for (let skipped = 0, hasStarted = false; batch.size < this.#batchSize && skipped < SKIPPED_MAX;) {
       if (this.#cursor === null) {
         if (hasStarted || now < this.#nextRoundAt) break;
         hasStarted = true;

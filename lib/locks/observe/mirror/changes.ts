@@ -170,7 +170,7 @@ export class ChangeQueue {
     this.#underWay = wanted;
     await this.#dropGone(wanted, pairedMin);
     if (this.#underWay !== wanted) return false;
-    for (const names = [...wanted.keys()]; names.length > 0; ) {
+    for (const names = [...wanted.keys()]; names.length > 0;) {
       const batch = names.splice(0, this.#batchMax).filter((resource) => wanted.has(resource));
       if (batch.length === 0) continue;
       const { kind } = await this.#setup.read(batch, wanted);

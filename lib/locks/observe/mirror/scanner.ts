@@ -125,7 +125,7 @@ export class Scanner {
     // starts again. The exception is the long pass over all keys that follows a sampled one: it keeps its cursor, and
     // detects another server by the run ID.
     const outlastsOutage = this.#scope === "all" && this.#column.isSampled && runId !== null && shards === undefined;
-    for (let step: Step | null = this.#requestStep(from, startedAt); step !== null; ) {
+    for (let step: Step | null = this.#requestStep(from, startedAt); step !== null;) {
       this.#resumeFrom = step.cursor === "0" ? null : { cursor: step.cursor, startedAt, runId };
       const answer: ScanAnswer = await step.answer;
       if (plan.isVoid()) return "void";

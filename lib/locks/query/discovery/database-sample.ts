@@ -63,7 +63,7 @@ async function sampleDatabase(
     return asked.has(name);
   };
   let complete = true;
-  for (let cursor = "0"; asked.size < SAMPLE_KEYS && clock.now() < endAt; ) {
+  for (let cursor = "0"; asked.size < SAMPLE_KEYS && clock.now() < endAt;) {
     const sentAt = clock.now();
     const page = await scanner.scan(database, cursor, "*", PAGE_KEYS);
     if (page.kind !== "page") return { samples, complete: false, failure: describeFailure(page) };

@@ -34,7 +34,7 @@ export async function sampleNode(master: Master, clock: Clock): Promise<NodeSamp
     return { master, samples, summary: { node: master.id, sampled: seen.size, of, complete, reason } };
   };
   let failures = 0;
-  for (let cursor = "0"; ; ) {
+  for (let cursor = "0"; ;) {
     const sentAt = clock.now();
     const answer = await master.scan({ cursor, match: "*", count: PAGE_KEYS });
     if (answer.kind === "page") {

@@ -3,12 +3,7 @@ import type { Script } from "./script";
 
 /** What must not happen. A `disagreement` is between two views of one lock. */
 export type Check =
-  | "wrong deletion"
-  | "false statement"
-  | "missing warning"
-  | "needless refusal"
-  | "wrong verdict"
-  | "disagreement";
+  "wrong deletion" | "false statement" | "missing warning" | "needless refusal" | "wrong verdict" | "disagreement";
 
 export interface Finding {
   readonly check: Check;

@@ -63,7 +63,7 @@ export class Recorder {
     const socket = connect(this.#server.port, "127.0.0.1");
     // An interrupt ends the server first.
     socket.on("error", () => socket.destroy());
-    socket.on("data", (chunk) => {
+    socket.on("data", (chunk: Buffer) => {
       for (const line of lines.read(chunk)) reader.add(line, performance.now());
     });
     socket.write("MONITOR\r\n");

@@ -149,7 +149,7 @@ async function waitsDuring(servers: readonly TestServer[], work: () => Promise<v
 
 export async function readPlainly(client: Redis, readsKeys: boolean, match = "lock:*"): Promise<number> {
   let count = 0;
-  for (let cursor = "0"; ; ) {
+  for (let cursor = "0"; ;) {
     const [next, keys] = await client.scan(cursor, "MATCH", match, "COUNT", 1000);
     if (readsKeys && keys.length > 0) {
       const pipeline = client.pipeline();

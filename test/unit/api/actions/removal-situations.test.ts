@@ -1,7 +1,7 @@
 // Crosses what became of a holder with what became of the nodes. Every fact of a preview must be true, and the dialog's
 // default must spare a successor.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { listTargets } from "@/components/locks/actions/targets";
 import { type ActionContext, forceExpire } from "@/lib/api/actions";
@@ -69,7 +69,7 @@ async function startWorld(order: readonly number[]) {
 test.each(HOLDERS.flatMap((holder) => NODES.map((nodes) => [holder, nodes] as const)))(
   "a holder that is %s, with %s",
   async (holder, nodes) => {
-    const property = fc.asyncProperty(variation, async ({ values: [first, next], order, minority }) => {
+    const property = fc.property(variation, async ({ values: [first, next], order, minority }) => {
       const world = await startWorld(order);
       try {
         const isReturned = nodes === "returned with old keys";
@@ -130,7 +130,7 @@ test.each(HOLDERS.flatMap((holder) => NODES.map((nodes) => [holder, nodes] as co
         await world.stop();
       }
     });
-    await fc.assert(property, { numRuns: runs(3, 20), endOnFailure: true, includeErrorInReport: true });
+    await fc.assert(property, { numRuns: runs(3, 20), endOnFailure: true });
   },
 );
 

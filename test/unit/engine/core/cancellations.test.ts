@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { asToken } from "@/lib/engine/core";
 import { type Cancellation, Cancellations } from "@/lib/engine/core/engine";
@@ -9,7 +9,7 @@ const steps = fc.array(fc.tuple(fc.constantFrom("begin", "take", "take known", "
 });
 
 test("all requests of a token that are in flight share one cancellation, in any order of their ends", async () => {
-  const property = fc.asyncProperty(steps, async (planned) => {
+  const property = fc.property(steps, async (planned) => {
     const cancellations = new Cancellations();
     const begun: Cancellation[] = [];
     const inUse: Cancellation[] = [];

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { lockOf, makeRig, present } from "../../../support/engine/redlock-rig";
 import { World, type WorldPlan } from "../../../support/engine/redlock-world";
@@ -63,7 +63,7 @@ describe(`clocks set within ${CLOCK_ERROR_MS} ms of the true time (seed ${SEED},
   test("let two clients hold one lock when nobody was told of them, and never when clockErrorMs says so", async () => {
     let overlaps = 0;
     let grants = 0;
-    const property = fc.asyncProperty(plan, async (given) => {
+    const property = fc.property(plan, async (given) => {
       overlaps += (await new World(given).run()).violations.length;
       const history = await new World({ ...given, clockErrorMs: CLOCK_ERROR_MS }).run();
       grants += history.grants;

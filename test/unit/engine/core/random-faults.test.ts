@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test, vi } from "vitest";
 import { makeRig } from "../../../support/engine/redlock-rig";
 import { World, type WorldPlan } from "../../../support/engine/redlock-world";
@@ -34,7 +34,7 @@ describe(`random faults on virtual time (seed ${SEED})`, () => {
     async (_, plans, count, overlapsMin) => {
       let grants = 0;
       let overlaps = 0;
-      const property = fc.asyncProperty(plans, async (given) => {
+      const property = fc.property(plans, async (given) => {
         const history = await new World(given).run();
         grants += history.grants;
         overlaps += history.violations.length;
@@ -56,7 +56,7 @@ describe(`fair locks when nothing fails (seed ${SEED})`, () => {
   const membership = fc.constantFrom(1, 2, 3, 4, 5);
 
   test("are had in the order in which they were asked for, by clients with lines of their own", async () => {
-    const property = fc.asyncProperty(membership, visits, async (nodes, plan) => {
+    const property = fc.property(membership, visits, async (nodes, plan) => {
       const rig = makeRig(nodes);
       const engines = Array.from({ length: 6 }, () => rig.join().engine);
       const sleep = (ms: number) => new Promise<void>((resolve) => rig.clock.schedule(ms, resolve));

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { readEnvironment } from "@/lib/config";
 import { maskUrl, membersOf, parseNodeUrl } from "@/lib/engine/redis";
@@ -89,11 +89,11 @@ describe("parseNodeUrl", () => {
   });
 });
 
-test("what the settings let pass can be dialled: else npm run config calls a list right that npm start refuses", () => {
+test("what the settings let pass can be dialled: else npm run config calls a list right that npm start refuses", async () => {
   const scheme = fc.constantFrom("redis://h", "redis://", "rediss://", "redis+unix://", "redis+unix:///");
   const words = "h localhost [::1] : / ? # @ & % 1 99999999999 db= pool= %2F %FF é \\ | <".split(" ");
   const parts = fc.array(fc.constantFrom(...words), { maxLength: 8 });
-  fc.assert(
+  await fc.assert(
     fc.property(scheme, parts, (start, rest) => {
       const { config, errors } = readEnvironment({ REDLOCK_NODES: start + rest.join("") });
       if (errors.length === 0) config.nodes?.forEach(parseNodeUrl);

@@ -1,12 +1,12 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { DueHeap } from "@/lib/locks/common/due-heap";
 
-test("gives each entry once, as soon as its time has come, the first one first, and none that was replaced", () => {
+test("gives each entry once, as soon as its time has come, the first one first, and none that was replaced", async () => {
   const entry = fc.record({ nextChangeAt: fc.integer({ min: 0, max: 300 }), isCurrent: fc.boolean() });
   // More than are kept without a sweep.
   const entries = fc.array(entry, { maxLength: 3000, size: "max" });
-  fc.assert(
+  await fc.assert(
     fc.property(entries, (all) => {
       const heap = new DueHeap();
       for (const one of [...all, { nextChangeAt: Number.POSITIVE_INFINITY, isCurrent: true }]) heap.add(one);

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import {
   type Advice,
@@ -116,7 +116,7 @@ test("a split lock beside other data is not force-expired", () => {
   expect(adviceFor("A A B B -", { nodes: () => withData }).action).toBe("investigate");
 });
 
-test("advice is safe whatever the facts", () => {
+test("advice is safe whatever the facts", async () => {
   const word = fc.constantFrom("A", "A", "A", "B", "a", "a@3000", "-", "?");
   const text = fc.oneof(
     word.map(onAll),
@@ -143,7 +143,7 @@ test("advice is safe whatever the facts", () => {
     waiting: fc.constantFrom(null, WAITING.waiting, { count: 1, longestMs: 600_000 }),
     deadlock: fc.constantFrom(null, null, { key: "c1,c2", clients: 2, limitMs: 5000, threads: [] }),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(text, changes, fc.boolean(), (words, changed, isUnfinished) => {
       const facts = factsOf(expand(words), changed);
       const hasToken = facts.verdict.fingerprint !== null && facts.nodes().some(({ reading }) => reading === "token");
@@ -180,7 +180,7 @@ function listRemedies({ steps = [] }: Advice): string[] {
   return Object.entries(REMEDIES).flatMap(([name, words]) => (steps.some((step) => words.test(step)) ? name : []));
 }
 
-test("more evidence never takes a step away, and an offered removal has its check in the next step", () => {
+test("more evidence never takes a step away, and an offered removal has its check in the next step", async () => {
   const lock = fc.record<FactChanges>({
     certainty: fc.constantFrom("confirmed", "confirmed", "possible"),
     purpose: fc.constantFrom("mutex", "mutex", "job", "schedule", "unique", "leader"),
@@ -198,7 +198,7 @@ test("more evidence never takes a step away, and an offered removal has its chec
     { connection: { ...OPEN, status: "closed", closedAt: -60_000, cause: "unexpected" } },
     { deadlock: { key: "c1,c2", clients: 2, limitMs: 5000, threads: [] } },
   ]);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.constantFrom(HELD, onAll("a")), lock, evidence, (text, known, more) => {
       const advice = adviceFor(text, Object.assign({}, known, ...more));
       expect(listRemedies(advice)).toEqual(expect.arrayContaining(listRemedies(adviceFor(text, known))));

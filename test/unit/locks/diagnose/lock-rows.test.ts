@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { locksQuerySchema, SEVERITY } from "@/lib/contract";
 import type { LockStore } from "@/lib/locks/diagnose/lock-store";
@@ -34,8 +34,8 @@ const withoutCursor = ({ nextCursor, ...page }: ReturnType<typeof pageOf>) => ({
   hasMore: nextCursor !== null,
 });
 
-test("a list that is kept up to date is the list made anew", () => {
-  fc.assert(
+test("a list that is kept up to date is the list made anew", async () => {
+  await fc.assert(
     fc.property(fc.array(step, { minLength: 1, maxLength: 60 }), (steps) => {
       const kept = newLockStore();
       let now = 1000;

@@ -1,10 +1,10 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { Sample } from "@/lib/locks/holds/baselines/sample";
 
-test("says what sorting the latest values says, whatever came and went", () => {
+test("says what sorting the latest values says, whatever came and went", async () => {
   const steps = fc.array(fc.integer({ min: 0, max: 20 }), { maxLength: 200 });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.integer({ min: 1, max: 12 }), steps, (limit, all) => {
       const sample = new Sample(limit);
       let latest: number[] = [];

@@ -40,7 +40,7 @@ async function play({ nodeCount, work, pause, way }: Load, seed: number) {
     if (work > TTL_MS / 1000)
       simulation.at(time + TTL_MS / 1000, () => simulation.onNodes("abcde", (master) => master.delete(LOCK)));
   }
-  for (let time = 0; pause > 0 && time < 90; ) {
+  for (let time = 0; pause > 0 && time < 90;) {
     const seconds = pause * random.fraction();
     simulation.at(time, () => simulation.suspendConsole(seconds));
     time += seconds + 0.006;

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { contentOf } from "@/lib/locks/observe/mirror/key-state";
 import type { KeyReading } from "@/lib/masters";
@@ -14,7 +14,7 @@ function reading(value: Uint8Array | null, remainingMs: number | null): KeyReadi
   };
 }
 
-test("what is the same on another node is kept once, anything else has a fingerprint of its own", () => {
+test("what is the same on another node is kept once, anything else has a fingerprint of its own", async () => {
   const value = fc.uint8Array({ maxLength: 40 });
   // Nearly the same more often than by chance.
   const pair = fc.oneof(
@@ -24,7 +24,7 @@ test("what is the same on another node is kept once, anything else has a fingerp
       return [one, other] as const;
     }),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(pair, ([one, other]) => {
       const known = contentOf(reading(one, 1000), KNOWN_LAYOUTS, null);
       const again = contentOf(reading(other, 2000), KNOWN_LAYOUTS, known);

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { AppError, LOCK_SORTS, type LocksQuery, locksQuerySchema } from "@/lib/contract";
 import { pageOf } from "@/lib/locks/query/page";
@@ -44,8 +44,8 @@ const listing = fc.record({
   ),
 });
 
-test("a lock that is there all the time is on exactly one page, in every order and filter, whatever changes in between", () => {
-  fc.assert(
+test("a lock that is there all the time is on exactly one page, in every order and filter, whatever changes in between", async () => {
+  await fc.assert(
     fc.property(listing, fc.array(meanwhile, { minLength: 12, maxLength: 12 }), ({ sort, filter }, steps) => {
       const store = newLockStore();
       let now = 1000;

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { compareNames, listQuery, locksQuerySchema, nameInSearch, searchedName, splitSearch } from "@/lib/contract";
 import type { LockStore } from "@/lib/locks/diagnose/lock-store";
@@ -83,7 +83,7 @@ test("in a search box, a minus excludes unless it is quoted or inside a word", (
   expect(listQuery({ q: "-a", family: "b:*", preset: "all", sort: "since" })).toBe("sort=since&exclude=a&family=b%3A*");
 });
 
-test("numbers sort by their value, and all names have one order", () => {
+test("numbers sort by their value, and all names have one order", async () => {
   const sorted = ["a", "a0", "a00", "a2", "a2b", "a02", "a10", "a99999999999999999998", "a99999999999999999999", "ab"];
   expect(sorted.toReversed().sort(compareNames)).toEqual(sorted);
   const name = fc.string({ unit: fc.constantFrom("0", "1", "9", "-", "a"), maxLength: 5 });
@@ -91,5 +91,5 @@ test("numbers sort by their value, and all names have one order", () => {
     names
       .sort(compareNames)
       .every((a, at) => names.slice(at + 1).every((b) => compareNames(a, b) < 0 && compareNames(b, a) > 0));
-  fc.assert(fc.property(fc.uniqueArray(name, { minLength: 10 }), isOrdered), { seed: 1 });
+  await fc.assert(fc.property(fc.uniqueArray(name, { minLength: 10 }), isOrdered), { seed: 1 });
 });

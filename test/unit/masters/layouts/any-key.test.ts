@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test, vi } from "vitest";
 import { isHelperKey, type KeySample, KNOWN_LAYOUTS } from "@/lib/masters/layouts";
 
@@ -23,8 +23,8 @@ const samples: fc.Arbitrary<KeySample> = fc.record({
   hasExpiry: fc.boolean(),
 });
 
-test("is identified without a failure, and a release compares before it changes anything", () => {
-  fc.assert(
+test("is identified without a failure, and a release compares before it changes anything", async () => {
+  await fc.assert(
     fc.property(samples, (sample) => {
       const release = KNOWN_LAYOUTS.identify(sample)?.release();
       if (release === undefined) return;
@@ -52,8 +52,8 @@ test.each([0, 1])("a read lock without a reader, of size %i, is not released: th
   expect(KNOWN_LAYOUTS.identify(sample)?.release()).toMatchObject({ kind: "refused" });
 });
 
-test("does not show its owner in the recognition", () => {
-  fc.assert(
+test("does not show its owner in the recognition", async () => {
+  await fc.assert(
     fc.property(samples, (sample) => {
       const identity = KNOWN_LAYOUTS.identify(sample);
       const { id, holderLabel = null } = identity?.recognition ?? {};

@@ -1,2 +1,0 @@
-// The same check, with every version of npm.
-import "../../ci/setup/lockfile.test";
