@@ -40,7 +40,7 @@ describe.each([
     expect(JSON.parse(JSON.stringify(error))).toEqual({ ...NO_QUORUM, attempts: [{}, {}, {}] });
     const refusal = new ResourceLockedError("The operation was applied to: 0 of the 2 requested resources.");
     expect(refusal).not.toBeInstanceOf(ExecutionError);
-    // `toEqual` spreads errors, and in Node.js 20 a spread keeps a redefined `message` only until V8 caches it.
+    // `toEqual` spreads errors, and a spread may keep a redefined `message` only until V8 caches it.
     const toFields = (each: Error) => [each.constructor, each.name, each.message];
     expect(events.slice(0, 3).map(toFields)).toEqual([refusal, refusal, refusal].map(toFields));
     expect((await error.attempts[0]).votesAgainst.get(client)).toBe(events[0]);

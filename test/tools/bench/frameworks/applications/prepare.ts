@@ -50,7 +50,7 @@ function buildJava(java: string, profile: string, mainClass: string): string {
       COPY_LIBRARIES,
       `-DoutputDirectory=${folder}`,
     ]);
-    const javac = [...LIGHT_JVM, "-m", "jdk.compiler/com.sun.tools.javac.Main", "--release", "17", "-proc:none"];
+    const javac = [...LIGHT_JVM, "-m", "jdk.compiler/com.sun.tools.javac.Main", "--release", "25", "-proc:none"];
     run(java, [...javac, "-cp", classPath(folder), "-sourcepath", "java", "-d", folder, `java/${mainClass}.java`]);
   });
   return classPath(built);
