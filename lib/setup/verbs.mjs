@@ -33,7 +33,7 @@ const BENCH_PROGRAMS = {
   clients: ["chromium"],
   history: ["postgres"],
   holds: ["postgres"],
-  frameworks: ["php", "python", ...FRAMEWORKS],
+  frameworks: ["haproxy", "php", "python", ...FRAMEWORKS],
 };
 
 const SOAK_PROGRAMS = ALL_PROGRAMS.filter((name) => !FRAMEWORKS.includes(name));
