@@ -72,7 +72,7 @@ async function bundleTypes(root, target) {
       input: Object.fromEntries(entries),
       external: ["ioredis", /^node:/],
       resolve: { alias: { "@": folder }, extensions: [".d.ts"], extensionAlias: { ".mjs": [".d.mts"] } },
-      plugins: [dts({ dtsInput: true, tsconfig: false })],
+      plugins: [dts({ dtsOnly: true, generator: "oxc", tsconfig: false })],
       output: { dir: target, format: "es", chunkFileNames: "shared.d.ts" },
     });
   } finally {

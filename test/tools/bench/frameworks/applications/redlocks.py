@@ -27,6 +27,7 @@ def open_redlock_py():
 
 
 def open_aioredlock():
+    import setuptools  # Provides distutils, which aioredis imports.
     from aioredlock import Aioredlock
 
     loop = asyncio.new_event_loop()
