@@ -2,7 +2,7 @@ import { WITHOUT_TOKEN } from "./frameworks";
 import { type Layout, stringLayout } from "./layout";
 import { WORKER_TOKEN } from "./well-known-keys";
 
-// Keys that job queues use as locks. None has a token.
+// Keys that job queues use as locks.
 
 const CERTAIN = { confidence: "certain", locksOn: "one_server", mayRepeat: true } as const;
 
@@ -43,6 +43,15 @@ export function hasJobArguments(key: string): boolean {
   return key.startsWith("workerslock:") || key.includes(":workerslock:");
 }
 
+/** The name may contain secret arguments, and every user sees the name of a confirmed lock, so only a rule confirms this one. */
+const RESQUE_JOB = {
+  id: "node-resque-job",
+  label: "node-resque job lock",
+  confidence: "possible",
+  locksOn: "one_server",
+  key: { test: hasJobArguments },
+} as const;
+
 export const jobQueueLocks: readonly Layout[] = [
   stringLayout({ ...ARQ, key: /^arq:in-progress:[0-9a-f]{32}$/ }),
   // A cron job can use one ID for all runs, so a new key after an expiry is no rerun.
@@ -74,17 +83,9 @@ export const jobQueueLocks: readonly Layout[] = [
     holder: ([, host, pid]) => `${host}, PID ${pid}`,
   }),
   stringLayout(RESQUE_LEADER),
-  // The value is a deadline. The name may contain secret arguments, and every user sees the name of a confirmed lock,
-  // so only a rule confirms this one.
-  stringLayout({
-    ...WITHOUT_TOKEN,
-    id: "node-resque-job",
-    label: "node-resque job lock",
-    confidence: "possible",
-    locksOn: "one_server",
-    key: { test: hasJobArguments },
-    value: /^\d{10}$/,
-  }),
+  // Since 9.8 the value is a token that starts with the worker's name. Before, it is a deadline.
+  stringLayout({ ...RESQUE_JOB, value: /^(.{1,255}):[0-9a-f]{16}$/, holder: ([, name]) => `worker ${name}` }),
+  stringLayout({ ...RESQUE_JOB, ...WITHOUT_TOKEN, value: /^\d{10}$/ }),
 ];
 
 /** What to do about a lock that is one field of a hash. */

@@ -48,7 +48,7 @@ const EXPECTED: Record<LayoutId, object> = {
   dogpile: { purpose: "mutex", facts: { held: { text: expect.stringContaining("according to its value") } } },
   bullmq: { purpose: "job", holder: { label: "worker pod-a" } },
   "bullmq-deduplication": { purpose: "unique", holder: { label: "job 1" } },
-  "node-resque-job": { certainty: "possible" },
+  "node-resque-job": { certainty: "possible", holder: { label: `worker ${hostname()}:${process.pid}` } },
   "node-resque-scheduler": { purpose: "leader", holder: { label: `${hostname()}, PID ${process.pid}` } },
   redlock4j: { certainty: expect.any(String) },
 };

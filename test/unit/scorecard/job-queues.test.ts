@@ -23,19 +23,23 @@ test("keys that outlast their jobs on purpose raise no issue, while a job that h
   expect(new Set(named)).toEqual(new Set([`warning ${nameJob(600_000)}`]));
 });
 
-test("many holds confirm neither a node-resque job lock nor the string beside a Sidekiq lock with its own prefix", async () => {
-  const [digest, jobLock] = [`shop:${"8f3a".repeat(8)}`, 'resque:workerslock:invoice:mail:["ann"]'];
-  const locked = `${digest}:LOCKED`;
-  const writes: Write[] = [];
-  for (let at = 1000; at <= 201_000; at += 5000) {
-    const job = hash("md5", String(at)).slice(0, 24);
-    writes.push([at, "set", digest, job], [at, "hset", locked, job, "1"]);
-    writes.push([at, "set", jobLock, String(1_764_550_000 + at), "EX", "3600", "NX"]);
-    if (at < 201_000) for (const key of [digest, locked, jobLock]) writes.push([at + 2000, "del", key]);
-  }
-  const { samples } = await replay([{ startedAt: 0, faultAtMs: 201_000, writes }], 920);
-  expect(new Set(samples.flatMap(({ issues }) => issues.map(({ names }) => names)))).toEqual(new Set([locked]));
-});
+test.for(["deadline", "token"])(
+  "many holds confirm neither a node-resque job lock with a %s, nor the string beside a Sidekiq lock with its own prefix",
+  async (kind) => {
+    const [digest, jobLock] = [`shop:${"8f3a".repeat(8)}`, 'resque:workerslock:invoice:mail:["ann"]'];
+    const locked = `${digest}:LOCKED`;
+    const writes: Write[] = [];
+    for (let at = 1000; at <= 201_000; at += 5000) {
+      const job = hash("md5", String(at)).slice(0, 24);
+      writes.push([at, "set", digest, job], [at, "hset", locked, job, "1"]);
+      const value = kind === "token" ? `web-01:7:${job.slice(0, 16)}` : String(1_764_550_000 + at);
+      writes.push([at, "set", jobLock, value, "EX", "3600", "NX"]);
+      if (at < 201_000) for (const key of [digest, locked, jobLock]) writes.push([at + 2000, "del", key]);
+    }
+    const { samples } = await replay([{ startedAt: 0, faultAtMs: 201_000, writes }], 920);
+    expect(new Set(samples.flatMap(({ issues }) => issues.map(({ names }) => names)))).toEqual(new Set([locked]));
+  },
+);
 
 test("a BullMQ worker whose timer skips a renewal raises no issue", async () => {
   const token = "5689204f-bfd3-4e6f-bba3-6f3d66cd176c:1";
