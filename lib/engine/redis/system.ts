@@ -80,7 +80,8 @@ const awakeNow = awakeClock({ monotonic: () => performance.now(), wall: wallNow,
 export const systemClock: Clock = {
   now: () => monotonicMs(awakeNow()),
   schedule(delayMs, callback, keepsAlive = false) {
-    const timer = setTimeout(callback, Math.min(delayMs, TIMER_MS_MAX));
+    // Node.js prints a warning for a negative delay.
+    const timer = setTimeout(callback, Math.min(Math.max(0, delayMs), TIMER_MS_MAX));
     if (!keepsAlive) timer.unref();
     return () => clearTimeout(timer);
   },

@@ -15,13 +15,14 @@ const TIMEOUT = { kind: "timeout" } as const;
  */
 export function withinLimit<T>(work: Promise<T>, limitMs: number): Promise<T | typeof TIMEOUT> {
   return new Promise((resolve, reject) => {
-    const dueAt = performance.now() + limitMs;
+    const delayMs = Math.max(0, limitMs);
+    const dueAt = performance.now() + delayMs;
     const end = () => setImmediate(() => resolve(TIMEOUT));
     let timer = setTimeout(() => {
       const lateMs = performance.now() - dueAt;
       if (lateMs < LATE_MS) end();
-      else timer = setTimeout(end, Math.min(lateMs, limitMs));
-    }, limitMs);
+      else timer = setTimeout(end, Math.min(lateMs, delayMs));
+    }, delayMs);
     work.then(resolve, reject).finally(() => clearTimeout(timer));
   });
 }
