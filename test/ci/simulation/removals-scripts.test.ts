@@ -96,6 +96,17 @@ const KNOWN_RACES: Record<string, Partial<Script> & Pick<Script, "events">> = {
       ["a preview after read 2", "handover"],
     ],
   },
+  "a value that looks unique changes hands during both readings of a console's preview, which a command confirms": {
+    nodeCount: 3,
+    start: "leftover",
+    route: "console, then direct",
+    value: "token-like",
+    ttl: "long",
+    events: [
+      ["c preview expiry 1", "handover"],
+      ["b preview after expiry 4", "merged handover"],
+    ],
+  },
   "a key is written during the preview, and its node then restarts": {
     nodeCount: 3,
     start: "leftover",

@@ -61,8 +61,8 @@ export async function startPreview(context: ActionContext, request: RemovalReque
   const certain = new Map(expiries);
   for (const { master } of nodes.filter((_, index) => !unchanged[index])) {
     certain.delete(master);
-    if (scope !== "unique" || watched.includes(master)) continue;
-    // Without an expiry, such a key would go by its value alone. One from the first attempt is no later hold's.
+    if (scope !== "unique") continue;
+    // Without an expiry, a process that lacks the watch would go by the value alone. One from the first attempt is no later hold's.
     const earlier = last.expiries.get(master) ?? (await last.target.earlyExpiries.get(master));
     if (earlier != null) certain.set(master, earlier);
   }
