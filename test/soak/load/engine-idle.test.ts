@@ -8,12 +8,13 @@ import { Redlock } from "@/lib/engine/redis";
 import { startRedisServers } from "../../support/servers/redis-server";
 
 test("an idle engine is silent, forgets dropped instances, and checks the server again before it votes", async () => {
-  const servers = await startRedisServers(2);
+  const servers = await startRedisServers(3);
   onTestFinished(() => servers.stop());
-  const [client, demoted] = servers.servers.map(({ port }) => new Redis({ port })) as [Redis, Redis];
-  const [redlock, other] = [new Redlock([client]), new Redlock([demoted])];
-  onTestFinished(async () => void (await Promise.all([redlock.quit(), other.quit()])));
-  const lock = await redlock.acquire(["held"], 120_000);
+  const [client, demoted, holding] = servers.servers.map(({ port }) => new Redis({ port })) as [Redis, Redis, Redis];
+  const [redlock, other, holder] = [new Redlock([client]), new Redlock([demoted]), new Redlock([holding])];
+  onTestFinished(async () => void (await Promise.all([redlock.quit(), other.quit(), holder.quit()])));
+  const lock = await holder.acquire(["held"], 120_000);
+  await redlock.using(["before"], 30_000, async () => {});
   await other.using(["before"], 30_000, async () => {});
   const dropped = await Promise.all(
     Array.from({ length: 50 }, async (_, index) => {
@@ -24,11 +25,15 @@ test("an idle engine is silent, forgets dropped instances, and checks the server
   );
   await sleep(30_000);
 
-  await client.config("RESETSTAT");
+  for (const each of [client, holding]) await each.config("RESETSTAT");
   await client.call("CLIENT", "KILL", "TYPE", "normal");
   await sleep(2500);
-  expect(await client.info("commandstats")).not.toMatch(/cmdstat_(time|eval|ping|script|dbsize)/);
+  for (const each of [client, holding])
+    expect(await each.info("commandstats")).not.toMatch(/cmdstat_(time|eval|ping|script|dbsize)/);
   expect(redlock.status()).toMatchObject([{ isVoting: true }]);
+  // Only a holder reconnects by itself, since it must hear of a restart.
+  await holding.call("CLIENT", "KILL", "TYPE", "normal");
+  await expect.poll(() => holding.info("commandstats")).toContain("cmdstat_eval");
   await lock.extend(120_000);
 
   await demoted.config("SET", "replica-read-only", "no");
