@@ -177,7 +177,13 @@ function findException(confirmation: Confirmation, previewed: TruePreview, key: 
   if (isFinishing && !beganWatched && mayPassAsRenewed(world, previewed, key))
     return "a similar end, on an unread node";
   if (isFinishing || own === undefined) return null;
-  if (beganWatched && !isSameEnd && value !== "constant" && truth.mergedAt.has(key.createdAt))
+  // The watch can have lasted if each gap began before the shown key, or only during the confirmation.
+  const mayHaveLasted =
+    !history.isPolled &&
+    !action.isDirect &&
+    truth.gaps.every(({ nodes, from }) => !nodes.includes(key.node) || from <= own.createdAt || from >= action.from);
+  const mayHaveBeenWatched = beganWatched || (!isRestored && mayHaveLasted);
+  if (mayHaveBeenWatched && !isSameEnd && value !== "constant" && truth.mergedAt.has(key.createdAt))
     return "a handover that was reported as one write";
 
   if (!(history.isPolled || action.isDirect)) return null;
@@ -290,7 +296,8 @@ function checkRefusal({ world, score, report, preview, action, isFinishing }: Co
     score.count("excepted refusal: a node failed during the preview");
     return;
   }
-  if (isFinishing && mayHaveLaterTwin(world, action, shown)) {
+  const isLaterHold = shown.some(({ hold }) => world.truth.mistakenHolds.has(`${action.lock} ${hold}`));
+  if (isFinishing && (isLaterHold || mayHaveLaterTwin(world, action, shown))) {
     score.count("excepted refusal: a later hold may have the same value and end");
     return;
   }
