@@ -1,6 +1,4 @@
 import type { Engine } from "./engine";
-import { askAll } from "./fencing";
-import { maxRequestTimeoutMs } from "./options";
 import type { VoteSoFar } from "./poll";
 import type { AcquireRequest, MarkedVote } from "./ports";
 import { pause } from "./waiting-line";
@@ -8,12 +6,19 @@ import { pause } from "./waiting-line";
 /** Added to a round trip, which a rival needs to release the keys of its failed attempt. */
 const RELEASE_MARGIN_MS = 5;
 
+/** For how many such releases the nodes are asked again. */
+const RELEASES = 3;
+const ASKS_PER_ROUND_TRIP = 16;
+
 /**
- * Asks the nodes that refused a contested attempt once more, while the attempt keeps its quorum. Among many distant
- * clients, some rival's failed attempt is nearly always on some node, so new attempts alone would hardly ever win.
+ * Asks the nodes that refused a contested attempt again and again, while the attempt keeps its quorum. Among many
+ * distant clients, some rival's failed attempt is nearly always on some node, so new attempts alone would hardly ever
+ * win. The requests do not wait for each other, since a node is free only briefly between two rivals.
+ *
+ * Only a grant replaces a refusal. A key that has changed may be that of a holder whose request arrived late.
  *
  * @param roundTripMs the longest of the attempt
- * @returns the votes, with the second answer of each node that has granted, or has another client's key by now
+ * @returns the votes, with the grants that followed
  */
 export async function askRefusersAgain(
   { clock, nodes }: Engine,
@@ -21,20 +26,22 @@ export async function askRefusersAgain(
   votes: readonly VoteSoFar<MarkedVote>[],
   roundTripMs: number,
 ): Promise<readonly VoteSoFar<MarkedVote>[]> {
-  await pause(clock, roundTripMs + RELEASE_MARGIN_MS);
-  if (request.isCancelled()) return votes;
-  const ballots = await askAll("acquire", {
-    clock,
-    nodes: nodes.filter((_, index) => votes[index]?.kind === "refused"),
-    maxMs: maxRequestTimeoutMs(request.ttlMs),
-    request: (isSettled) => ({ ...request, isCancelled: () => isSettled() || request.isCancelled() }),
-  });
-  return votes.map((first, index) => {
-    const second: MarkedVote | undefined = ballots.find(({ node }) => node === nodes[index]?.id)?.vote;
-    if (first.kind !== "refused" || second === undefined) return first;
-    if (second.kind === "granted") return second;
-    // A refusal names only one resource, and another may be a holder's.
-    const isPassing = second.kind === "refused" && second.holder !== first.holder && request.resources.length === 1;
-    return isPassing ? { ...second, isPassing } : first;
-  });
+  const latest = [...votes];
+  const sink = {
+    vote(nodeIndex: number, vote: MarkedVote): void {
+      if (vote.kind === "granted" && latest[nodeIndex]?.kind === "refused") latest[nodeIndex] = vote;
+    },
+  };
+  const releaseMs = roundTripMs + RELEASE_MARGIN_MS;
+  const lastAskAt = clock.now() + RELEASES * releaseMs;
+  while (clock.now() < lastAskAt + releaseMs && latest.some(({ kind }) => kind === "refused")) {
+    if (request.isCancelled()) break;
+    for (const [index, node] of nodes.entries()) {
+      // A copy, since a node takes the time limit of a request from when it first saw it.
+      if (latest[index]?.kind === "refused" && clock.now() < lastAskAt)
+        node.send("acquire", { ...request }, sink, index);
+    }
+    await pause(clock, Math.max(1, roundTripMs / ASKS_PER_ROUND_TRIP));
+  }
+  return [...latest];
 }

@@ -7,11 +7,11 @@ import type { WaiterNames } from "./fair-waiter";
 import type { FenceClock } from "./fence-clock";
 import type { Identity } from "./identity";
 import type { Holding } from "./lock";
+import type { LockWatch } from "./lock-watch";
 import type { Settings } from "./options";
 import type { AcquireOutcome, ExtendOutcome, ReleaseOutcome } from "./outcomes";
 import type { PollTimeouts } from "./poll";
 import type { Clock, LockNode, Random } from "./ports";
-import type { RestartWatch } from "./restart-watch";
 import type { NodeId, Token } from "./units";
 import type { RunningFunctions } from "./using";
 import type { WaitingLines } from "./waiting-line";
@@ -84,7 +84,9 @@ export interface Engine {
   readonly waitsForQuorum: boolean;
   /** The timer that times out the requests to `nodes`. */
   readonly timeLimit: PollTimeouts;
-  readonly restartWatch: RestartWatch;
+  readonly watch: LockWatch;
+  /** When the longest wait of the restart guard that an attempt has met ends, and the last that a call sat out; monotonic. */
+  readonly guardWait: { endsAt: number; sitOutUntil: number };
   readonly cancellations: Cancellations;
   readonly events: Events;
   /** The callers in this process that wait for locks. It also records whether the engine is shut down or closed. */

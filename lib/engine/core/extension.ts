@@ -2,11 +2,12 @@ import { marginMs } from "./arithmetic";
 import type { BreakerNode } from "./breaker";
 import { announce, type Engine } from "./engine";
 import { extendError, LockLostError } from "./errors";
+import { decideGrant, type GrantRequest, withoutMarker } from "./grant";
 import type { Holding } from "./lock";
 import { maxRequestTimeoutMs, type Settings } from "./options";
 import type { ExtendOutcome, LockKey, Pending } from "./outcomes";
 import { Poll, quorumWaitMs, type VoteSoFar } from "./poll";
-import type { Ballot, ExtendRequest, ExtendVote, Fault } from "./ports";
+import type { Ballot, ExtendRequest, ExtendVote, Fault, Marked, MarkedVote } from "./ports";
 import type { NodeId, Token } from "./units";
 import { pause } from "./waiting-line";
 
@@ -17,6 +18,8 @@ export interface ExtendCall {
   readonly ttlMs: number;
   readonly settings: Settings;
   readonly replaces?: ExtendRequest["replaces"];
+  /** Gets the votes of a successful takeover. */
+  readonly onGrant?: (votes: Holding["votes"]) => void;
 }
 
 /**
@@ -31,25 +34,8 @@ export async function extendOnce(engine: Engine, call: ExtendCall): Promise<Exte
   if (holding !== null && isCapped(engine, holding, call)) return withoutRequest("capped");
   const cancellation = engine.cancellations.take(key.token);
   const isCancelled = (): boolean => cancellation.isCancelled || (holding?.cancellation.isCancelled ?? false);
-  let poll = new ExtendPoll(
-    engine,
-    { ...call, ttlMs: coveringTtlMs(engine, call) },
-    isCancelled,
-    quorumWaitMs(ttlMs),
-  ).start();
-  let decision = await poll.decision;
-  // After a lost reply a new extension is safe: it only prolongs keys that still hold the token. Each node may have one stale connection.
-  for (let restarts = 0; decision === "unknown" && restarts < engine.nodes.length; restarts += 1) {
-    if (!poll.mayStartOver || isCancelled() || holding?.remaining() === 0) break;
-    poll = new ExtendPoll(
-      engine,
-      { ...call, ttlMs: coveringTtlMs(engine, call) },
-      isCancelled,
-      poll.timeLeftMs() ?? 0,
-    ).start();
-    decision = await poll.decision;
-  }
-
+  const poll = await pollExtension(engine, call, isCancelled);
+  const decision = await poll.decision;
   const counted = { ballots: poll.ballots(), settled: () => poll.settled() };
   const deadline = poll.startedAt + ttlMs - marginMs(ttlMs, settings);
   const ownMs = holding?.remaining() ?? Number.POSITIVE_INFINITY;
@@ -57,6 +43,8 @@ export async function extendOnce(engine: Engine, call: ExtendCall): Promise<Exte
   const validityMs = holding === null ? reachedMs : Math.max(ownMs, reachedMs);
   if (decision === "extended" && ownMs > 0 && validityMs > settings.minValidityMs) {
     holding?.prolong(deadline, ttlMs);
+    if (holding !== null) holding.confirmedAt = Math.max(holding.confirmedAt, poll.startedAt);
+    call.onGrant?.(poll.grants);
     const remainingMs = (): number => holding?.remaining() ?? deadline - engine.clock.now();
     const healing = healMissing(engine, key, { poll, isCancelled, remainingMs });
     void healing.done.then(() => engine.cancellations.drop(cancellation));
@@ -70,36 +58,27 @@ export async function extendOnce(engine: Engine, call: ExtendCall): Promise<Exte
   return outcome;
 }
 
-/** How long a check after a restart waits for the votes that it needs, and how often it is made if that node is silent. */
-const CONFIRM_WITHIN_MS = 1000;
-const CONFIRM_TRIES = 3;
-
 /**
- * Checks a lock after a node has restarted, without prolonging it. If a quorum confirms it, missing keys are restored.
- * If none does, and that node has lost the key, the lock is lost.
+ * Asks the nodes until their answer is final. A new extension is always safe, since it only prolongs keys that still
+ * hold the token. @returns the last poll, decided
  */
-export async function confirmLock(holding: Holding, restartedIndex: number): Promise<void> {
-  const { engine, settings, resources } = holding;
-  const cancellation = engine.cancellations.take(holding.token, holding.cancellation);
-  const isCancelled = (): boolean => cancellation.isCancelled || holding.remaining() === 0;
-  for (let tries = 0; tries < CONFIRM_TRIES && !isCancelled(); tries += 1) {
-    const call = { key: holding, holding, ttlMs: 1, settings };
-    const ttlMs = coveringTtlMs(engine, call);
-    const poll = new ExtendPoll(engine, { ...call, ttlMs }, isCancelled, CONFIRM_WITHIN_MS).start();
+async function pollExtension(engine: Engine, call: ExtendCall, isCancelled: () => boolean): Promise<ExtendPoll> {
+  const { holding } = call;
+  let waitMs = quorumWaitMs(call.ttlMs);
+  let mayReclaim = holding !== null;
+  // Each node may have one stale connection.
+  for (let restarts = 0; ; restarts += 1) {
+    const poll = new ExtendPoll(engine, { ...call, ttlMs: coveringTtlMs(engine, call) }, isCancelled, waitMs).start();
     const decision = await poll.decision;
-    if (decision === "extended") {
-      await healMissing(engine, holding, { poll, isCancelled, remainingMs: () => holding.remaining() }).done;
-      break;
-    }
-    const ballots = decision === "lost" ? poll.ballots() : await poll.settled();
-    const restarted = ballots[restartedIndex]?.vote.kind;
-    if (decision === "lost" || restarted === "missing" || restarted === "refused") {
-      const outcome = { kind: "lost", ballots, settled: () => poll.settled() } as const;
-      if (!isCancelled()) holding.lose(new LockLostError(extendError(resources, outcome).message, outcome));
-    } else if (restarted === "extended") break;
-    else await pause(engine.clock, retryPauseMs(engine, call));
+    if (decision === "extended" || isCancelled() || holding?.remaining() === 0) return poll;
+    if (holding !== null && mayReclaim && poll.mayHaveMetRestart) {
+      mayReclaim = false;
+      await engine.watch.check(engine, [holding]);
+      if (holding.remaining() === 0) return poll;
+    } else if (decision === "unknown" && poll.mayStartOver && restarts < engine.nodes.length) {
+      waitMs = poll.timeLeftMs() ?? 0;
+    } else return poll;
   }
-  engine.cancellations.drop(cancellation);
 }
 
 /** The latest expiry that an extension of each lock has requested, monotonic. Such an extension may still be in flight. */
@@ -109,7 +88,7 @@ const requestedUntil = new WeakMap<Holding, number>();
  * The TTL to send with an extension: the requested one, raised to cover the remaining validity and earlier extensions.
  * A node that may not run PTTL sets the TTL as given, and would otherwise shorten a lock that the holder relies on.
  */
-function coveringTtlMs({ clock }: Engine, { holding, ttlMs, settings }: ExtendCall): number {
+export function coveringTtlMs({ clock }: Engine, { holding, ttlMs, settings }: Omit<ExtendCall, "key">): number {
   if (holding === null) return ttlMs;
   const now = clock.now();
   const leftMs = holding.remaining();
@@ -218,18 +197,19 @@ function isCapped({ clock }: Engine, holding: Holding, { ttlMs, settings }: Exte
 type Decision = "extended" | "lost" | "unknown";
 
 /** One extension on all nodes: the request itself, and the count of its votes. */
-class ExtendPoll extends Poll<ExtendVote, Decision> implements ExtendRequest {
+class ExtendPoll extends Poll<Marked<ExtendVote>, Decision> implements ExtendRequest, GrantRequest {
   readonly resources: readonly string[];
   readonly token: Token;
   readonly ttlMs: number;
   readonly replaces: ExtendRequest["replaces"];
-  readonly #quorum: number;
+  readonly quorum: number;
+  readonly isFenced = false;
   readonly #isCancelled: () => boolean;
 
   constructor(engine: Engine, call: ExtendCall, isCancelled: () => boolean, waitMs: number) {
     const { key, holding, ttlMs } = call;
     super(engine, Math.min(maxRequestTimeoutMs(ttlMs), holding?.remaining() ?? ttlMs), waitMs);
-    this.#quorum = engine.quorum;
+    this.quorum = engine.quorum;
     this.#isCancelled = isCancelled;
     this.resources = key.resources;
     this.token = key.token;
@@ -242,24 +222,45 @@ class ExtendPoll extends Poll<ExtendVote, Decision> implements ExtendRequest {
     return this.isSettled || this.#isCancelled();
   }
 
+  /** Whether a node lacks the lock, and may have lost it in a restart after which it can be reclaimed. */
+  get mayHaveMetRestart(): boolean {
+    return this.votes.some((vote) => (vote.kind === "missing" || vote.kind === "refused") && "marker" in vote);
+  }
+
+  /** The votes as those of an acquire. A node without the key has answered, but grants nothing. */
+  get grants(): readonly VoteSoFar<MarkedVote>[] {
+    return this.votes.map((vote) => {
+      if (vote.kind === "extended") return { kind: "granted", marker: vote.marker };
+      return vote.kind === "missing" ? { kind: "error", reason: "", marker: vote.marker } : vote;
+    });
+  }
+
+  protected override present(votes: readonly VoteSoFar<ExtendVote>[]): readonly VoteSoFar<ExtendVote>[] {
+    return votes.map(withoutMarker);
+  }
+
   protected send(node: BreakerNode, nodeIndex: number): Fault | null {
     return node.send("extend", this, this, nodeIndex);
   }
 
   protected override needsMoreVotes(votes: readonly VoteSoFar<ExtendVote>[]): boolean {
     const possible = votes.filter(({ kind }) => kind === "extended" || kind === "pending").length;
-    return possible >= this.#quorum && !this.isCancelled();
+    return possible >= this.quorum && !this.isCancelled();
   }
 
   protected decide(votes: readonly VoteSoFar<ExtendVote>[]): Decision | null {
     const extended = votes.filter(({ kind }) => kind === "extended").length;
     const denied = votes.filter(({ kind }) => kind === "missing" || kind === "refused").length;
     const pending = votes.filter(({ kind }) => kind === "pending").length;
-    const spare = votes.length - this.#quorum;
-    if (extended >= this.#quorum) return "extended";
+    const spare = votes.length - this.quorum;
+    if (extended >= this.quorum) {
+      // A snapshot can bring back a token that was taken over already, so a takeover is judged like an acquire.
+      const grant = this.replaces === undefined ? "won" : decideGrant(this.grants, this);
+      return grant === "open" ? null : grant === "contested" ? "lost" : "extended";
+    }
     if (denied > spare) return "lost";
     // Faults never prove a loss, so wait for every vote that could still decide between extended or lost and unknown.
-    return extended + pending >= this.#quorum || denied + pending > spare ? null : "unknown";
+    return extended + pending >= this.quorum || denied + pending > spare ? null : "unknown";
   }
 }
 
@@ -297,7 +298,11 @@ function healMissing(
   return { nodes: known.map((node) => node.id), done };
 }
 
-async function healOne(node: BreakerNode, { resources, token }: LockKey, plan: HealPlan): Promise<void> {
+export async function healOne(
+  node: BreakerNode,
+  { resources, token }: LockKey,
+  plan: Omit<HealPlan, "poll">,
+): Promise<void> {
   const ttlMs = Math.floor(plan.remainingMs());
   if (plan.isCancelled() || ttlMs < 1) return;
   await node.heal({ resources, token, ttlMs, isCancelled: () => plan.isCancelled() || plan.remainingMs() <= 0 });

@@ -104,8 +104,7 @@ export class FairWaiter {
 
   /**
    * How long to wait for a hand-over before the next attempt, in milliseconds. That attempt is made even without a
-   * hand-over: a notification can be lost, and there is none for a key that expires. The call also processes the failed
-   * attempt, which may release this waiter's keys or schedule a claim.
+   * hand-over: a notification can be lost, and there is none for a key that expires. It also calls `afterAttempt`.
    *
    * @param last the attempt that failed; null while other callers of this process are ahead of this one
    * @returns null to use the ordinary retry delay
@@ -114,7 +113,7 @@ export class FairWaiter {
     const { random, quorum, timeLimit } = this.#engine;
     const everyMs = this.#pollEveryMs * (0.75 + random.fraction() / 4);
     if (last === null) return everyMs;
-    this.#afterAttempt(last);
+    this.afterAttempt(last);
     if (last.refusal !== "held_by_other") return null;
     const ahead = Math.min(...last.ballots.flatMap(({ vote }) => (vote.kind === "refused" ? (vote.ahead ?? 0) : [])));
     this.#waiter.wakesOnRelease = ahead === 0;
@@ -164,7 +163,8 @@ export class FairWaiter {
     return Math.max(POLL_RETRY_DELAYS * this.#call.settings.retryDelay, this.#engine.timeLimit.longestMs);
   }
 
-  #afterAttempt(last: LostAttempt): void {
+  /** Processes a failed attempt, which may release this waiter's keys or schedule a claim. */
+  afterAttempt(last: LostAttempt): void {
     if (!this.#isAttempting) return;
     this.#isAttempting = false;
     if (last.refusal !== "held_by_other") {

@@ -1,12 +1,11 @@
-import type { Attempt } from "./acquire";
 import type { BreakerNode } from "./breaker";
 import type { Cancellation, Engine } from "./engine";
 import type { FenceClock } from "./fence-clock";
-import { type GrantRequest, hasServedQuarantine, longestKnownTtlMs } from "./grant";
+import { findLossTime, RECENT_LOSS_MS } from "./grant";
 import { maxRequestTimeoutMs } from "./options";
 import type { Pending } from "./outcomes";
 import { Poll, PollTimeouts } from "./poll";
-import type { AcquireVote, Ballot, Clock, Fault, FenceProposal, MarkedVote, RaiseFenceVote } from "./ports";
+import type { AcquireVote, Ballot, Clock, Fault, MarkedVote, Marker, RaiseFenceVote } from "./ports";
 import type { Token } from "./units";
 import type { RequestOf, VerbName, VoteOf } from "./verbs";
 
@@ -72,38 +71,22 @@ export function commonFence(votes: readonly (AcquireVote | Pending)[]): number |
   return common;
 }
 
-/** Tries with a proposed fence, and a second time at once when nodes had to be given fence counters first, as on their first use. */
-export async function attemptFenced(
-  engine: Engine,
-  fences: FenceClock,
-  attempt: (proposal: FenceProposal) => Promise<Attempt>,
-  signal: AbortSignal | undefined,
-): Promise<Attempt> {
-  const first = await attempt(fences.propose());
-  const isFinal = first.kind === "won" || first.refusal === "aborted";
-  if (isFinal || !first.ballots.some(({ vote }) => lacksFence(vote))) return first;
-  const hasRecovered = await recoverFences(engine, fences);
-  return hasRecovered && !signal?.aborted ? attempt(fences.propose()) : first;
-}
-
 /** Restores the counters of nodes that lost them, although a quorum granted without these nodes: the next lock may need them. */
-export function recoverAfterWin(engine: Engine, votes: readonly (MarkedVote | Pending)[], request: GrantRequest): void {
+export function recoverAfterWin(engine: Engine, votes: readonly (MarkedVote | Pending)[], startedAt: number): void {
   const granted = votes.filter((vote) => vote.kind === "granted");
-  const hasOldCounters = granted.some(
-    ({ marker }) => marker?.hasFences === false && hasServedQuarantine(marker, request),
-  );
+  const hasOldCounters = granted.some(({ marker }) => marker?.hasFences === false && isSettledLoss(marker, startedAt));
   if (engine.fences !== null && (hasOldCounters || votes.some(lacksFence)) && granted.length >= engine.quorum) {
     void recoverFences(engine, engine.fences);
   }
 }
 
 /** Whether the node refused only because it has no fence counters. */
-function lacksFence(vote: AcquireVote | Pending): boolean {
+export function lacksFence(vote: AcquireVote | Pending): boolean {
   return vote.kind === "error" && vote.lacksFence === true;
 }
 
 /** One recovery at a time: callers share the one in flight. @returns whether a node was given counters, so that another attempt makes sense */
-function recoverFences(engine: Engine, fences: FenceClock): Promise<boolean> {
+export function recoverFences(engine: Engine, fences: FenceClock): Promise<boolean> {
   fences.recovery ??= recover(engine, fences).finally(() => {
     fences.recovery = null;
   });
@@ -118,7 +101,7 @@ function recoverFences(engine: Engine, fences: FenceClock): Promise<boolean> {
  * the nodes report that, unless no node has counters: a first use looks the same.
  *
  * In the guard mode `auto`, the counters that a node has after a loss are only a lower bound, and its grant needs the others to be heard. That ends with
- * a recovery that heard enough informed nodes, or all, and began after its quarantine: until then, a lock whose fence it lost could still be won without the others knowing yet.
+ * a recovery that heard enough informed nodes, or all, and began a minute after the loss: until then, a lock whose fence it lost could still be won without the others knowing yet.
  *
  * Nothing is restored while a node that might know more does not answer, or when the reading is old because this process was paused: another client
  * could have restored a node meanwhile, and the node could have issued fences and lost them again.
@@ -140,14 +123,18 @@ async function recover(engine: Engine, fences: FenceClock): Promise<boolean> {
   if (known.length < enough && !areTooManyLost) return false;
   const fence = Math.max(fences.lastSeen, ...known);
   const isGuess = areTooManyLost && known.length > 0;
-  const reading = { startedAt, knownTtlMs: longestKnownTtlMs(engine.lockNodes) };
   const restoring = uninformed.flatMap(({ node, marker, fence: own }) => {
-    const markerId = isCertain && marker !== undefined && hasServedQuarantine(marker, reading) ? marker.id : undefined;
+    const markerId = isCertain && marker !== undefined && isSettledLoss(marker, startedAt) ? marker.id : undefined;
     if (own !== null && markerId === undefined) return [];
     const request = (isCancelled: () => boolean) => ({ fence, isGuess, markerId, isCancelled });
     return askAll("restoreFence", { clock, nodes: [node], request });
   });
   return (await Promise.all(restoring)).flat().some(({ vote }) => vote.kind === "restored");
+}
+
+/** Whether no attempt that the node voted in before its loss can still be running. */
+function isSettledLoss(marker: Marker, now: number): boolean {
+  return findLossTime(marker) + RECENT_LOSS_MS <= now;
 }
 
 function isBehind(vote: AcquireVote | Pending | undefined, fence: number): boolean {
@@ -179,7 +166,7 @@ interface FencePollOptions<Name extends VerbName> {
 }
 
 /** Sends a request to some nodes. @returns their ballots, once each has answered or timed out */
-export function askAll<Name extends VerbName>(
+function askAll<Name extends VerbName>(
   verb: Name,
   pollOptions: FencePollOptions<Name>,
 ): Promise<readonly Ballot<VoteOf<Name>>[]> {

@@ -195,6 +195,8 @@ export function checkKey(key: LockKey): LockKey {
  */
 export type LockSignal = AbortSignal & { readonly error?: Error };
 
+const NO_TOKENS: readonly Token[] = [];
+
 /** The result of releasing a detached handle: no node is asked. */
 const NOT_SENT: ReleaseOutcome = { kind: "unknown", ballots: [], settled: () => Promise.resolve([]) };
 
@@ -224,6 +226,12 @@ export class Holding implements LockKey {
   readonly fence: number | null;
   /** The queue entry of a fair lock, whose release hands the key to the next waiter. Undefined for other locks. */
   readonly queue: ReleaseRequest["queue"];
+  /** The votes that granted the lock, by node. */
+  readonly votes: WonAttempt["votes"];
+  /** The tokens that a takeover replaced. */
+  readonly replaced: readonly Token[];
+  /** When the last request began in which a quorum had the lock. */
+  confirmedAt: number;
   /** The last release, in flight or done. Set back to null when another call of `release` should try again. */
   releasing: Promise<ReleaseOutcome> | null = null;
   /** The token's fingerprint; null until the lock is first reported. */
@@ -246,6 +254,7 @@ export class Holding implements LockKey {
     engine: Engine,
     call: Pick<AcquireCall, "resources" | "ttlMs" | "settings">,
     win: Omit<WonAttempt, "kind" | "poll">,
+    replaced: readonly Token[] = NO_TOKENS,
   ) {
     this.engine = engine;
     this.#clock = engine.clock;
@@ -258,10 +267,13 @@ export class Holding implements LockKey {
     this.settings = call.settings;
     this.fence = win.fence;
     this.queue = win.queue;
+    this.votes = win.votes;
+    this.replaced = replaced;
+    this.confirmedAt = win.startedAt;
     this.#deadline = win.deadline;
     this.#ttlMs = call.ttlMs;
     engine.identity?.recordGrant?.(this, call.ttlMs, engine.lockNodes);
-    engine.restartWatch.start(engine);
+    engine.watch.start(engine);
   }
 
   /** The longest ttl requested so far: no key of this lock can live longer. */

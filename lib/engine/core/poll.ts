@@ -15,6 +15,13 @@ const QUORUM_WAIT_MS_MAX = 5000;
 /** Shortest pause between two checks of the nodes that a poll waits for. It grows with the wait, since many polls may be waiting. */
 const RECHECK_MS_MIN = 5;
 
+let serials = 0;
+
+/** A new `TimedRequest.serial`. */
+export function nextSerial(): number {
+  return ++serials;
+}
+
 /** How long a request for a lock with this TTL waits for votes that the quorum needs. */
 export function quorumWaitMs(ttlMs: number): number {
   return Math.min(ttlMs / 10, QUORUM_WAIT_MS_MAX);
@@ -57,6 +64,8 @@ interface PollSetup {
  */
 export abstract class Poll<Vote extends { readonly kind: string }, Decision> implements VoteSink<Vote | Fault> {
   readonly decision: Promise<Decision>;
+  /** See `TimedRequest.serial`. */
+  readonly serial: number = nextSerial();
   readonly #nodes: readonly BreakerNode[];
   readonly #clock: Clock;
   readonly #timeLimit: PollTimeouts;
@@ -123,11 +132,6 @@ export abstract class Poll<Vote extends { readonly kind: string }, Decision> imp
     return this.send(node, nodeIndex);
   }
 
-  /** Whether a node has the request, and has not answered within its time limit. */
-  protected get hasLateNode(): boolean {
-    return [...(this.#awaited?.values() ?? [])].some(({ kind }) => kind === "timeout");
-  }
-
   /** The votes as the ballots show them. */
   protected present(votes: readonly VoteSoFar<Vote>[]): readonly VoteSoFar<Vote>[] {
     return votes;
@@ -146,6 +150,11 @@ export abstract class Poll<Vote extends { readonly kind: string }, Decision> imp
     }
     if (!this.#isSettled) this.#timeLimit.watch(this);
     return this;
+  }
+
+  /** The votes so far by node, with their markers. Later votes change this list. */
+  get votes(): readonly VoteSoFar<Vote>[] {
+    return this.#votes;
   }
 
   /** Just before the first request was sent. */

@@ -25,6 +25,8 @@ export interface Random {
 }
 
 export interface TimedRequest {
+  /** Unique in this process, and the same for all nodes. It becomes the ID of the markers that they lack. */
+  readonly serial?: number;
   /** How much longer the engine may wait for the vote, milliseconds. Null or left out: the node's own timeout applies. */
   timeLeftMs?(): number | null;
 }
@@ -67,8 +69,6 @@ export interface QueuePlace {
 }
 
 export interface AcquireRequest extends KeysRequest {
-  /** The longest TTL in the markers of all nodes. Each marker takes it over, so that it outlasts the loss of one. */
-  readonly knownTtlMs?: number;
   /** Left out, the node issues no fence. */
   readonly proposal?: FenceProposal;
   /**
@@ -176,46 +176,60 @@ export type AcquireVote =
   /** With the fence that was issued, if one was proposed. */
   { readonly kind: "granted"; readonly fence?: number } | ({ readonly kind: "refused" } & Obstacle) | Fault;
 
-/** A first use of some nodes, which ends their quarantine together. */
-export interface Admission {
-  /** The number of nodes in the list of the client that admitted them. */
-  readonly membership: number;
-  /** The IDs of their markers. */
-  readonly ids: readonly string[];
-}
-
-/** A node's last loss of keys, as the guard mode `auto` records it. Times are monotonic, and -Infinity for never. */
+/** A node's losses of keys, as the guard mode `auto` records them. Times are monotonic, and -Infinity for never. */
 export interface Marker {
-  /** Random, and new after each loss. */
+  /** New after each loss. Nodes have the same one only if one vote found all their markers missing. */
   readonly id: string;
-  /** See `describeLoss`. */
+  /** Of the last loss, see `describeLoss`. */
   readonly cause: string;
-  readonly lostAt: number;
-  /** When a change of its run ID was last found. */
+  /** Changes when the server restarts or is replaced. Where that cannot be read, it changes whenever it may have. */
+  readonly run: string;
+  /** When a restart, a flush and an eviction were last noticed. */
   readonly restartedAt: number;
-  /** When it last restarted without its data. */
+  readonly flushedAt: number;
+  readonly evictedAt: number;
+  /** When it last restarted without its data, as a process saw. */
   readonly emptiedAt: number;
-  readonly longestTtlMs: number;
+  /** When its marker was found missing, unless it is known to have restarted then or since. Such a node may be new. */
+  readonly createdAt: number;
   /** Whether its fence counters were restored after the loss. */
   readonly hasFences: boolean;
-  readonly admission: Admission | null;
 }
 
 /** A vote with the marker that the node had when it voted. A node without the guard mode `auto` has none. */
-export type MarkedVote = AcquireVote & {
-  readonly marker?: Marker | undefined;
-  /** Set by the engine on a refusal when the node, asked again, had another client's key. So it was without each for a time. */
-  readonly isPassing?: true;
-};
+export type Marked<Vote> = Vote & { readonly marker?: Marker | undefined };
+
+/** A `quarantined` vote with a marker is that of a node in its grace period, which does not have the key. */
+export type MarkedVote = Marked<AcquireVote>;
+
+/** A held lock whose keys a node is asked about. */
+export interface CheckedLock extends Pick<KeysRequest, "resources" | "token"> {
+  /** Raises the keys to this TTL. Set for all locks of a check, or for none. */
+  readonly reclaim?: Reclaim;
+}
+
+/** What a holder restores on a node that has restarted. */
+export interface Reclaim {
+  readonly ttlMs: number;
+  /** In the grace period, also writes keys that are absent, were handed to a waiter, or have a `replaced` token. */
+  readonly mayWrite: boolean;
+  /** The lock's fencing token, to which the counters are raised. */
+  readonly fence: number | null;
+  /** The tokens that the lock took over. */
+  readonly replaced: readonly Token[];
+}
+
+/** What a node has of a lock. `extended` only says that it has all its keys. */
+export type KeyAnswer = Marked<Exclude<ExtendVote, Fault>>;
 
 /** What a node offers in the guard mode `auto`, besides the markers in its votes. */
 export interface AutoGuard {
-  /** The longest TTL in the marker of its last vote. */
-  readonly longestTtlMs: number;
-  /** Records a first use, unless the marker has another ID by now. It is executed before any later request. */
-  admit(id: string, admission: Admission): void;
-  /** Calls back when the node can vote again after its run ID has changed. @returns stops it */
-  onRestart(listener: () => void): () => void;
+  /** The marker of its last reply. */
+  readonly marker: Marker | undefined;
+  /** Sent at once or not at all, in order with the votes. A node that is down tries to connect. @returns one answer per lock */
+  check(locks: readonly CheckedLock[], serial?: number): Promise<readonly Marked<ExtendVote>[]>;
+  /** Calls back when the node can vote on a new connection, and keeps it connected. @returns stops it */
+  onReconnect(listener: () => void): () => void;
 }
 
 export type ExtendVote =
@@ -273,7 +287,7 @@ export interface LockNode {
   /** `runId` identifies the server, where it is known. */
   status?(): { readonly isVoting: boolean; readonly runId?: string | null };
   acquire(request: AcquireRequest): Promise<MarkedVote>;
-  extend(request: ExtendRequest): Promise<ExtendVote>;
+  extend(request: ExtendRequest): Promise<Marked<ExtendVote>>;
   heal(request: HealRequest): Promise<HealVote>;
   release(request: ReleaseRequest): Promise<ReleaseVote>;
   raiseFence(request: RaiseFenceRequest): Promise<RaiseFenceVote>;

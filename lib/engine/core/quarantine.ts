@@ -4,12 +4,12 @@ import { driftMs } from "./arithmetic";
 
 const CAUSES: Readonly<Record<string, string>> = {
   missing: "its guard marker is missing (first use, empty restart or flush), so it may have lost locks",
+  started: "it has just started without its data, or is new",
   emptied: "it restarted without its data, or was replaced by an empty server",
   restarted: "it restarted or was replaced, and may have lost recent locks",
   drained: "it may have lost locks while it was drained",
   clock: "its clock was skewed, so keys may have expired early",
   evicted: "it evicted keys, possibly including locks",
-  reset: "its count of evictions was reset, so it may have evicted locks",
   replica: "it was temporarily a replica and has another server's keys",
 };
 

@@ -11,6 +11,7 @@ import { FenceClock } from "./fence-clock";
 import { type Inspection, inspectResource } from "./inspect";
 import { checkKey, Holding, holdingOf, Lock, type LockOperations, type LockTransfer } from "./lock";
 import { releaseAndReport, reportAcquired } from "./lock-events";
+import { LockWatch } from "./lock-watch";
 import type { EntryName } from "./option-table";
 import {
   type CallSettings,
@@ -25,7 +26,6 @@ import type { AcquireOutcome, ExtendOutcome, LockKey, ReleaseOutcome, UsingOutco
 import { PollTimeouts } from "./poll";
 import type { LockNode } from "./ports";
 import { releaseEverywhere } from "./release";
-import { RestartWatch } from "./restart-watch";
 import { acquireWithRetries } from "./retry";
 import { endLocks } from "./shutdown";
 import { takeOverLock } from "./takeover";
@@ -404,14 +404,15 @@ export class RedlockEngine implements LockOperations {
   #wrapNodes(
     nodes: readonly LockNode[],
     lines: WaitingLines,
-  ): Pick<Engine, "nodes" | "lockNodes" | "timeLimit" | "restartWatch"> {
+  ): Pick<Engine, "nodes" | "lockNodes" | "timeLimit" | "watch" | "guardWait"> {
     const { clock, settings } = this.#options;
     const breakers = nodes.map((node) => new BreakerNode(node, clock, lines, settings?.nodeTimeoutMs));
     return {
       nodes: breakers,
       lockNodes: nodes,
       timeLimit: new PollTimeouts(clock, breakers),
-      restartWatch: new RestartWatch(),
+      watch: new LockWatch(),
+      guardWait: { endsAt: Number.NEGATIVE_INFINITY, sitOutUntil: Number.NEGATIVE_INFINITY },
     };
   }
 

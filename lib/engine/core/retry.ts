@@ -3,21 +3,13 @@
 // leaves a *gap* after a hold, which a due retry may end, or a *pause* after a series of holds, which it may not. An
 // attempt that is `lost` did not get the lock.
 
-import {
-  type AcquireCall,
-  type Attempt,
-  attempt,
-  isStopped,
-  type LostAttempt,
-  TIMER_ERROR_MS,
-  type WonAttempt,
-} from "./acquire";
+import { type AcquireCall, type Attempt, attempt, isStopped, type LostAttempt } from "./acquire";
 import { trackWait } from "./activity";
 import type { Engine } from "./engine";
 import { FairWaiter } from "./fair-waiter";
 import { maxRequestTimeoutMs, NODE_TIMEOUT_MS } from "./options";
 import type { Refusal } from "./outcomes";
-import { retrySplitVote } from "./split-vote";
+import { mayBeSplit, type Repeat, Repeats, TIMER_ERROR_MS } from "./repeats";
 import type { Turns } from "./turns";
 import { pause, type Waiter } from "./waiting-line";
 
@@ -29,23 +21,15 @@ const ROUND_TRIPS_PER_ATTEMPT = 3;
 
 /** Tries until an attempt wins or the retry limit, the deadline or the signal ends it. @returns the last attempt */
 export function acquireWithRetries(engine: Engine, call: AcquireCall): Promise<Attempt> {
-  const tried = tryAsConfigured(engine, call);
-  // On a manual test clock, the delay before a split vote's retry would never end.
-  if (engine.clock.isManual) return tried;
-  return tried.then((last) => {
-    if (last.kind === "won" || !(call.retriesSplitVote || last.isContested)) return last;
-    const once = { ...call, settings: { ...call.settings, retryCount: 0 } };
-    return retrySplitVote(engine, call, last, () => tryAsConfigured(engine, once));
-  });
-}
-
-/**
- * Makes the attempts that the call's settings allow, in line with this process's other callers for the same resources.
- */
-function tryAsConfigured(engine: Engine, call: AcquireCall): Promise<Attempt> {
   const { fair, retryCount } = call.settings;
   if (isStopped(engine, call)) return Promise.resolve(lostAttempt("aborted", 0, null));
-  if (retryCount === 0 && !fair) return attempt(engine, call);
+  // Most locks are free, so nothing is prepared for a wait before the first attempt has failed.
+  if (retryCount === 0 && !fair) {
+    return attempt(engine, call).then((first) => {
+      const isFinal = first.kind === "won" || (first.again === undefined && !mayBeSplit(engine, first, call));
+      return isFinal ? first : retry(engine, call, NOT_IN_LINE, first);
+    });
+  }
   const waiter = engine.lines.join(call.resources, fair);
   const turns = engine.lines.enterTurns(call.resources);
   turns?.noteCall(call, engine.clock.now());
@@ -56,7 +40,6 @@ function tryAsConfigured(engine: Engine, call: AcquireCall): Promise<Attempt> {
     waiter.leave();
     throw error;
   };
-  // Most locks are free, so nothing is prepared for a wait before the first attempt has failed.
   try {
     return attempt(engine, call).then((first) => {
       if (first.kind === "lost") return waitInLine(engine, call, waiter, first);
@@ -75,14 +58,10 @@ function tryAsConfigured(engine: Engine, call: AcquireCall): Promise<Attempt> {
 async function waitInLine(engine: Engine, call: AcquireCall, waiter: Waiter, first: LostAttempt | null) {
   const fairWaiter = call.settings.fair ? new FairWaiter(engine, call, waiter) : undefined;
   const endWait = trackWait(engine, call.resources, call.settings);
+  const place = { waiter, turns: fairWaiter ? undefined : joinTurns(engine, call) };
   let last: Attempt | null = null;
   try {
-    last = await retry(
-      engine,
-      { ...call, fairWaiter },
-      { waiter, turns: fairWaiter ? null : joinTurns(engine, call) },
-      first,
-    );
+    last = await retry(engine, { ...call, fairWaiter }, place, first);
     return last;
   } finally {
     endWait();
@@ -93,13 +72,15 @@ async function waitInLine(engine: Engine, call: AcquireCall, waiter: Waiter, fir
 }
 
 /**
- * A waiting caller's position in its line, and the `Turns` of its lock. A fair waiter has no turns, since the nodes
- * keep its order.
+ * A caller's position in its line, and the `Turns` of its lock. A call without retries has neither. A fair waiter has
+ * no turns, since the nodes keep its order.
  */
-interface WaitState {
-  readonly waiter: Waiter;
-  readonly turns: Turns | null;
+interface Place {
+  readonly waiter?: Waiter;
+  readonly turns?: Turns | undefined;
 }
+
+const NOT_IN_LINE: Place = {};
 
 function joinTurns({ lines, cancellations, clock }: Engine, call: AcquireCall): Turns {
   const { resources } = call;
@@ -111,91 +92,105 @@ function joinTurns({ lines, cancellations, clock }: Engine, call: AcquireCall): 
 }
 
 /**
- * The loop of a waiting call. Each round makes an attempt if it is this caller's to make, checks the limits, and waits
- * for the retry delay. `attempts` counts the rounds, so a caller further back in the line uses up its retries too.
+ * The loop of a call: try, decide when to try again, and wait. Each retry begins a *round*, and a caller further back
+ * in the line uses up its rounds too. Between two rounds come the attempts that use up no retry: the repeats that a
+ * failed attempt asks for, and those that `Turns` schedules.
  *
- * `next` is this round's attempt, or null while there is none; `first`, if given, is that of the first round. `last` is
- * the most recent lost attempt, and `latest` collects the votes of the lost ones for the error.
+ * @param first the attempt of the first round, if it was made already
  */
-async function retry(
-  engine: Engine,
-  given: AcquireCall,
-  waitState: WaitState,
-  first: LostAttempt | null,
-): Promise<Attempt> {
-  let call = given;
-  const { clock } = engine;
-  const { waiter, turns } = waitState;
-  const { retryCount, retryDelay, retryJitter } = call.settings;
-  let next: Attempt | null = first;
-  let last: LostAttempt | null = null;
+async function retry(engine: Engine, given: AcquireCall, place: Place, first: LostAttempt | null): Promise<Attempt> {
+  const { clock, guardWait, lines, random } = engine;
+  const { retryCount } = given.settings;
+  const repeats = new Repeats(engine);
   const latest: LostAttempt["settled"][] = [];
-  // Set when the deadline leaves time for only one more attempt.
+  let call = given;
+  let last: LostAttempt | null = null;
+  let attempts = 0;
+  let step: Step = { kind: "retry" };
+  let next: NextRetry = { at: 0, lastFrom: Number.POSITIVE_INFINITY };
   let isLastInTime = false;
-  if (first !== null) turns?.noteRefusal(first, clock.now(), engine.random.fraction());
-  for (let attempts = 1; ; attempts += 1) {
-    if (next === null && isStopped(engine, call)) return lostAttempt("aborted", attempts - 1, last);
-    const isLastByCount = (retryCount >= 0 && attempts > retryCount) || engine.lines.isClosed;
-    // An attempt is due if this round has none yet and no pause is under way.
-    const isDue = next === null && turns?.isPausing(clock.now()) !== true;
-    // The first waiter makes a due attempt. Any caller makes its last one, so that it tries at least once itself. In
-    // its other rounds, a caller further back wakes the first waiter: always during a gap, and otherwise if the line
-    // has made no attempt for a whole retry delay.
-    if (next === null && ((isDue && waiter.isFirst()) || isLastByCount || isLastInTime))
-      next = await attemptInLine(engine, call, waitState);
-    else if (isDue && turns?.isInGap) waiter.wakeFirst();
-    else if (isDue && turns !== null) waiter.wakeIdleFirst(clock.now(), retryDelay + retryJitter);
-    if (next !== null) {
-      if (next.kind === "won") return { ...next, attempts, queue: call.fairWaiter?.queueEntry };
-      latest.push(next.settled);
-      if (latest.length > KEPT_ATTEMPTS) latest.shift();
-      last = { ...next, latest };
-      next = null;
-      if (last.refusal === "aborted" || isLastByCount) return lostAttempt(last.refusal, attempts, last);
+  for (let result: Attempt | null = first; ; result = null) {
+    if (result === null && isStopped(engine, call)) return lostAttempt("aborted", attempts, last);
+    const isCounted = step.kind === "retry" || (step.kind === "repeat" && step.isCounted === true);
+    if (isCounted) attempts += 1;
+    if (step.kind === "retry") isLastInTime = clock.now() >= next.lastFrom;
+    const isLastByCount = (retryCount >= 0 && attempts > retryCount) || lines.isClosed;
+    // Any caller makes its last attempt, so that it tries at least once itself.
+    if (result === null && (step.kind !== "retry" || isLastByCount || isLastInTime || takeTurn(engine, call, place))) {
+      place.waiter?.beginAttempt(clock.now());
+      place.turns?.noteAttempt(clock.now());
+      const waitUntil = (step.kind === "repeat" && step.waitUntil) || call.waitUntil;
+      result = await attempt(engine, { ...call, waitUntil });
     }
-    // The wait must end `attemptMs` before the deadline (`waitUntil`), so that one more attempt fits in.
-    const attemptMs = Math.min(estimateAttemptMs(last), engine.timeLimit.longestMs, maxRequestTimeoutMs(call.ttlMs));
-    if (last !== null) call = { ...call, retryMsMin: attemptMs };
-    const leftMs = call.waitUntil - clock.now() - attemptMs;
-    if (isLastInTime || (leftMs <= 0 && last !== null)) return lostAttempt("deadline", attempts, last);
-    const delayMs = call.fairWaiter?.delayMs(last) ?? retryDelayMs(engine, call);
-    const won = await waitForRetry(engine, call, waitState, Math.max(0, Math.min(delayMs, leftMs)));
-    if (won !== null) return { ...won, attempts: attempts + 1 };
-    // The next attempt is the last if the deadline shortened the delay, unless the waiter was woken early.
-    isLastInTime = delayMs >= leftMs && clock.now() >= call.waitUntil - attemptMs - TIMER_ERROR_MS;
+    if (result?.kind === "won") {
+      return { ...result, attempts: attempts + Number(step.kind === "turn"), queue: call.fairWaiter?.queueEntry };
+    }
+    if (result !== null) place.turns?.noteRefusal(result, clock.now(), random.fraction());
+
+    if (result !== null && step.kind !== "turn") {
+      if (!isCounted) latest.pop();
+      if (latest.push(result.settled) > KEPT_ATTEMPTS) latest.shift();
+      last = { ...result, latest };
+      if (last.refusal === "aborted") return lostAttempt("aborted", attempts, last);
+      const repeat: Repeat | null =
+        repeats.find(last, call) ?? (isLastByCount ? await repeats.findAfterSplit(last, call) : null);
+      if (repeat === null && isLastByCount) return lostAttempt(last.refusal, attempts, last);
+      if (repeat !== null) {
+        step = { kind: "repeat", ...repeat };
+        if (repeat.at <= clock.now()) continue;
+        call.fairWaiter?.afterAttempt(last);
+        await pause(clock, repeat.at - clock.now(), { signal: call.signal });
+        continue;
+      }
+    }
+    if (step.kind !== "turn") {
+      // The wait must end `attemptMs` before the deadline (`waitUntil`), so that one more attempt fits in.
+      const attemptMs = Math.min(estimateAttemptMs(last), engine.timeLimit.longestMs, maxRequestTimeoutMs(call.ttlMs));
+      if (last !== null) call = { ...call, retryMsMin: attemptMs };
+      const [now, latestAt] = [clock.now(), call.waitUntil - attemptMs];
+      if (isLastInTime || (latestAt <= now && last !== null)) return lostAttempt("deadline", attempts, last);
+      // While the first in line sits out a grace period, the others use up no retries either.
+      const from = result === null ? Math.max(now, guardWait.sitOutUntil) : now;
+      const at = from + (call.fairWaiter?.delayMs(last) ?? retryDelayMs(engine, call));
+      next =
+        at < latestAt
+          ? { at, lastFrom: Number.POSITIVE_INFINITY }
+          : { at: latestAt, lastFrom: latestAt - TIMER_ERROR_MS };
+    }
+    step = await waitForStep(engine, call, place, next.at);
   }
 }
 
-async function attemptInLine(engine: Engine, call: AcquireCall, { waiter, turns }: WaitState): Promise<Attempt> {
-  const { clock, random } = engine;
-  waiter.beginAttempt(clock.now());
-  turns?.noteAttempt(clock.now());
-  const result = await attempt(engine, call);
-  if (result.kind === "lost") turns?.noteRefusal(result, clock.now(), random.fraction());
-  return result;
+/** Why the loop tries next: a retry is due, a failed attempt asked for it, or `Turns` scheduled it. */
+type Step = { readonly kind: "retry" } | { readonly kind: "turn" } | ({ readonly kind: "repeat" } & Repeat);
+
+/** Times are monotonic. */
+interface NextRetry {
+  readonly at: number;
+  /** A retry from this time on is the last, because the deadline has shortened its delay. */
+  readonly lastFrom: number;
 }
 
 /**
- * Waits until the next retry is due. Meanwhile, the first waiter in the line makes the extra attempts that `Turns`
- * schedules. Those use up no retry, so they do not shorten the call's total wait.
- * @returns the extra attempt that won; null when the wait ended without one
+ * Whether the attempt of a due retry is this caller's to make: it is the first in line, and no pause is under way. A
+ * caller further back wakes the first one: always during a gap, and otherwise if the line has made no attempt for a
+ * whole retry delay.
  */
-async function waitForRetry(
-  engine: Engine,
-  call: AcquireCall,
-  waitState: WaitState,
-  delayMs: number,
-): Promise<WonAttempt | null> {
-  const { clock } = engine;
-  const { waiter, turns } = waitState;
-  const retryAt = clock.now() + delayMs;
+function takeTurn({ clock }: Engine, { settings }: AcquireCall, { waiter, turns }: Place): boolean {
+  if (turns?.isPausing(clock.now())) return false;
+  if (waiter === undefined || waiter.isFirst()) return true;
+  if (turns?.isInGap) waiter.wakeFirst();
+  else if (turns !== undefined) waiter.wakeIdleFirst(clock.now(), settings.retryDelay + settings.retryJitter);
+  return false;
+}
+
+/** Waits until the retry is due or the caller is woken, or for the first in line, until `Turns` has an attempt. */
+async function waitForStep({ clock }: Engine, { signal }: AcquireCall, place: Place, retryAt: number): Promise<Step> {
+  const { waiter, turns } = place;
   for (;;) {
-    const dueAt = turns !== null && waiter.isFirst() ? Math.min(retryAt, turns.nextAttemptAt) : retryAt;
-    const end = await pause(clock, Math.max(0, dueAt - clock.now()), { signal: call.signal, waiter });
-    if (end === "woken" || (end === "elapsed" && dueAt === retryAt) || isStopped(engine, call)) return null;
-    if (end === "moved") continue;
-    const result = await attemptInLine(engine, call, waitState);
-    if (result.kind === "won") return result;
+    const dueAt = turns !== undefined && waiter?.isFirst() ? Math.min(retryAt, turns.nextAttemptAt) : retryAt;
+    const end = await pause(clock, Math.max(0, dueAt - clock.now()), { signal, waiter });
+    if (end !== "moved") return { kind: end === "elapsed" && dueAt < retryAt ? "turn" : "retry" };
   }
 }
 

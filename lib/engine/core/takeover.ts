@@ -10,6 +10,7 @@ import { setBounded } from "./collections";
 import type { Engine } from "./engine";
 import { describeBallots, ExecutionError, LockLostError, ShutdownError } from "./errors";
 import { extendOnce } from "./extension";
+import { GRACE_PERIOD_MS } from "./grant";
 import { checkKey, Holding, type LockTransfer } from "./lock";
 import { type Settings, TTL_MS_MAX } from "./options";
 import type { ExtendOutcome, LockKey } from "./outcomes";
@@ -51,15 +52,21 @@ export async function takeOverLock(
     const replaces = [given.token, ...earlier];
     // Makes a shutdown wait until the keys are given back.
     const cancellation = cancellations.take(token);
+    let graceMs = 0;
     try {
       const startedAt = clock.now();
-      const outcome = await extendOnce(engine, { key: { resources, token }, replaces, holding: null, ttlMs, settings });
+      let votes: Holding["votes"] = [];
+      const onGrant = (grants: Holding["votes"]): void => {
+        votes = grants;
+      };
+      const key = { resources, token };
+      const outcome = await extendOnce(engine, { key, replaces, holding: null, ttlMs, settings, onGrant });
       if (outcome.kind === "extended" && !lines.isShutDown) {
         failed.delete(given.token);
         endEarlierHandle(engine, given);
         const deadline = startedAt + ttlMs - marginMs(ttlMs, settings);
-        const grant = { token, cancellation, startedAt, deadline, fence, attempts, queue: undefined };
-        const holding = new Holding(engine, { resources, ttlMs, settings }, grant);
+        const grant = { token, cancellation, startedAt, deadline, fence, attempts, queue: undefined, votes };
+        const holding = new Holding(engine, { resources, ttlMs, settings }, grant, replaces);
         cancellations.hold(holding);
         void replaceLeftovers(holding, replaces, outcome);
         return holding;
@@ -73,13 +80,16 @@ export async function takeOverLock(
         const tokens = [...(failed.get(given.token) ?? []).slice(0, TOKENS_MAX - 1), token];
         setBounded(failed, given.token, tokens, TRANSFERS_MAX);
       }
-      const votes = new Set(ballots.map(({ vote }) => vote.kind));
-      const mayBeSplit = votes.has("extended") && votes.has("refused");
-      if (!mayBeSplit || attempts === ATTEMPTS_MAX) throw takeoverError(resources, outcome);
+      const kinds = new Set(ballots.map(({ vote }) => vote.kind));
+      const mayBeSplit = kinds.has("extended") && kinds.has("refused");
+      graceMs = Math.max(...ballots.map(({ vote }) => (vote.kind === "quarantined" ? vote.forMs : 0)));
+      const maySitOut = graceMs > 0 && graceMs <= GRACE_PERIOD_MS && !clock.isManual;
+      if (!maySitOut) graceMs = 0;
+      if (!(mayBeSplit || maySitOut) || attempts === ATTEMPTS_MAX) throw takeoverError(resources, outcome);
     } finally {
       cancellations.drop(cancellation);
     }
-    if (!clock.isManual) await pause(clock, random.fraction() * attempts * timeLimit.longestMs);
+    if (!clock.isManual) await pause(clock, graceMs + random.fraction() * attempts * timeLimit.longestMs);
   }
   throw new ShutdownError();
 }

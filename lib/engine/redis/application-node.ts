@@ -32,6 +32,7 @@ export class ApplicationNode extends VotingNode {
   readonly #stopFollowing: () => void;
   #replacements = 0;
   #timer: NodeJS.Timeout | null = null;
+  #stopSwitches: (() => void) | null = null;
   #quietTicks = 0;
   /** Since the last probe or handshake. */
   #uncheckedTicks = 0;
@@ -218,11 +219,15 @@ export class ApplicationNode extends VotingNode {
   }
 
   #startTimer(): void {
-    if (!this.#isClosed) this.#timer ??= inBackground(() => setInterval(() => this.#tick(), TICK_MS).unref());
+    if (this.#isClosed || this.#timer !== null) return;
+    this.#timer = inBackground(() => setInterval(() => this.#tick(), TICK_MS).unref());
+    if (this.autoGuard !== undefined) this.#stopSwitches = inBackground(() => this.#link.followSwitches());
   }
 
   #stopTimer(): void {
     if (this.#timer !== null) clearInterval(this.#timer);
     this.#timer = null;
+    this.#stopSwitches?.();
+    this.#stopSwitches = null;
   }
 }

@@ -45,6 +45,8 @@ export class ClientLink {
   readonly sockets: SharedSockets | undefined;
   readonly #client: GivenClient;
   readonly #onReplace = new Set<() => void>();
+  #followers = 0;
+  #stopWatches: readonly (() => void)[] = [];
   #wasOpen = false;
   /** The client was already connecting when the engine got it, so no socket of the engine is older than that attempt. */
   #isFirstAttempt = false;
@@ -122,6 +124,15 @@ export class ClientLink {
   onReplace(listener: () => void): () => void {
     this.#onReplace.add(listener);
     return () => void this.#onReplace.delete(listener);
+  }
+
+  /** Follows each switch that the client's Sentinels announce, for as long as any caller wants it. @returns ends this caller's wish */
+  followSwitches(): () => void {
+    const followed = this.target.kind === "master" ? this.target.followed : undefined;
+    if (++this.#followers === 1) this.#stopWatches = followed?.watchSwitches(() => this.#replace()) ?? [];
+    return () => {
+      if (--this.#followers === 0) for (const stop of this.#stopWatches) stop();
+    };
   }
 
   async #waitForClient(): Promise<boolean> {

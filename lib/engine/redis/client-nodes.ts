@@ -5,7 +5,7 @@ import { ClusterNode } from "./cluster-node";
 import { withinLimit } from "./connection/time-limit";
 import { type GivenClient, type IoredisClient, isIoredis, type Target, withDatabase } from "./given-clients";
 import { Clocks } from "./guard/clocks";
-import { checkGuard, Guard, isFullMode, memberOf } from "./guard/guard";
+import { Guard, isFullMode, memberOf } from "./guard/guard";
 import { ServerIds } from "./guard/server-ids";
 import { quitClient } from "./quit-client";
 import type { RedlockSettings } from "./settings";
@@ -43,7 +43,6 @@ export class ClientNodes {
     checkAddresses(targets);
     const { nodeTimeoutMs, clockErrorMs, coalesce } = options;
     const guard = guardFor(targets, options);
-    checkGuard(guard, targets);
     const shared = { nodeTimeoutMs, serverIds: new ServerIds(), clocks: new Clocks(clockErrorMs), guard, coalesce };
     this.nodes = members.map(({ link, target }) =>
       target.kind === "cluster"

@@ -1,5 +1,6 @@
 import type { Cluster } from "ioredis";
 import {
+  type AutoGuard,
   type ExtendRequest,
   type Fault,
   type NodeId,
@@ -39,6 +40,7 @@ export class ClusterNode extends SendingNode {
   readonly limits: NodeLimits;
   readonly firstContact: Promise<void>;
   readonly presences: Presences;
+  readonly autoGuard: AutoGuard | undefined;
   readonly #cluster: SharedCluster;
   readonly #votes: ClusterVotes;
   readonly #warnings: readonly NodeWarning[];
@@ -69,6 +71,11 @@ export class ClusterNode extends SendingNode {
     this.limits = new NodeLimits(nodeTimeoutMs);
     this.#cluster = SharedCluster.join(cluster, this.#user);
     this.#votes = new ClusterVotes(this.#send);
+    const check: AutoGuard["check"] = async (locks) => {
+      await this.#cluster.use();
+      return this.#votes.check(locks);
+    };
+    this.autoGuard = isGuardWanted ? { marker: undefined, check, onReconnect: () => () => {} } : undefined;
     const shared = this.#cluster;
     this.presences = new Presences({
       get database() {

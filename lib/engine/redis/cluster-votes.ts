@@ -1,6 +1,7 @@
 import type {
   AcquireRequest,
   AcquireVote,
+  CheckedLock,
   ExtendRequest,
   ExtendVote,
   Fault,
@@ -13,6 +14,8 @@ import type { Reply, Send } from "./connection/connection";
 import { connectionCause, isServerError, serverWords } from "./connection/connection-reason";
 import { keyArgument } from "./connection/key-bytes";
 import { fingerprintOf } from "./fingerprint";
+import { CHECK } from "./lua/scripts.generated";
+import { checkInput, readCheck } from "./scripts/checks";
 import { runScript, type Script } from "./scripts/script";
 import { tokenArgument, VERB } from "./scripts/verbs";
 import { type Judgement, UNEXPECTED, verdictOf } from "./scripts/votes";
@@ -57,6 +60,14 @@ export class ClusterVotes {
     const reply = await sendRelease(this.#send, request);
     this.#cleanUp.add(request, reply.kind === "answer" ? releaseResultOf(reply) : "failed");
     return VERB.release.voteOf(judgementOf(reply, request.resources));
+  }
+
+  async check(locks: readonly CheckedLock[]): Promise<readonly ExtendVote[]> {
+    const answers = locks.map(async (lock) => {
+      const reply = await runScript(this.#send, CHECK, checkInput([lock], { keys: [], args: UNGUARDED }));
+      return readCheck(reply, [lock], judgementOf);
+    });
+    return (await Promise.all(answers)).flat();
   }
 
   /** Stops repeating unconfirmed releases. */

@@ -40,10 +40,7 @@ const EXPECTED = "each client must be an ioredis client, a client of the package
 
 /** Clients that do not tell their server, by members that only they have. The first match counts. */
 const ALTERNATIVES: readonly (readonly [members: readonly string[], advice: string])[] = [
-  [
-    ["getSentinelNode"],
-    "for Sentinel, use an ioredis client with the sentinels option, or a sentinel:// URL with the guard",
-  ],
+  [["getSentinelNode"], "for Sentinel, use an ioredis client with the sentinels option, or a sentinel:// URL"],
   [["masters"], "for Redis Cluster, use an ioredis Cluster"],
   [["totalClients"], "instead of a pool, pass a client from createClient(), or the URL"],
   [

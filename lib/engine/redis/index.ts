@@ -16,7 +16,6 @@ export type {
   BootstrapAnswer,
   DrainAnswer,
   MasterStatus,
-  RecentLoss,
 } from "./master";
 export { Redlock } from "./redlock";
 export type { RedlockSettings } from "./settings";

@@ -1,4 +1,4 @@
-import type { Fault, NodeStatus } from "@/lib/engine/core";
+import type { Fault, Marker, NodeStatus } from "@/lib/engine/core";
 import type { ServerRole } from "./health/facts";
 
 export type BootstrapAnswer = { readonly kind: "done" } | Fault;
@@ -49,20 +49,6 @@ export interface ShardStatus {
   readonly isClusterDown?: true | undefined;
 }
 
-/** A loss of keys in the marker of the guard mode auto, while its quarantine lasts. It concerns only engine clients in that mode. */
-export interface RecentLoss {
-  /** missing, emptied, restarted, evicted, reset or replica. */
-  readonly cause: string;
-  /** The cause as one clause. */
-  readonly reason: string;
-  /** Since an engine client found it. */
-  readonly agoMs: number;
-  /** At most. The node counts sooner for a shorter TTL, or if every node grants the lock. */
-  readonly quarantinedForMs: number;
-  /** It restarted without its data. While a quorum did, each lock waits for its own TTL. */
-  readonly isEmptied: boolean;
-}
-
 /** The last known state of a master. Reading it needs no I/O. */
 export interface MasterStatus extends Omit<NodeStatus, "node"> {
   readonly state: "up" | "slow" | "loading" | "down";
@@ -71,7 +57,8 @@ export interface MasterStatus extends Omit<NodeStatus, "node"> {
   /** It is `down` for every purpose, but responds to commands that are neither scripts nor writes. */
   readonly holdsBackScripts?: boolean;
   readonly quarantineReason: string | null;
-  readonly recentLoss?: RecentLoss | null;
+  /** The marker of the guard mode auto, by the last probe. Its times are those of `performance.now()`. */
+  readonly marker?: Marker | undefined;
   /** Whether `undrain` has an effect: the node is drained, or this process drained it before it restarted. */
   readonly isUndrainable: boolean;
   readonly role: ServerRole | null;
@@ -125,8 +112,6 @@ export interface MasterStatus extends Omit<NodeStatus, "node"> {
   readonly refusesDeletions?: string | undefined;
   /** The cause and next step if the address is a Sentinel's, or Sentinel names a replica. No client can lock through it. */
   readonly wrongServer?: string | null;
-  /** Behind Sentinels without the full restart guard: it can be read and changed, but grants no lock. */
-  readonly needsGuard?: boolean;
   /** The endpoint closes the connection on commands without a key, as twemproxy does. */
   readonly isBehindProxy?: boolean;
 }

@@ -26,6 +26,7 @@ import type { BootstrapAnswer, MasterStatus } from "./master";
 import { clearInterval, performance, setInterval } from "./timers";
 import { CleanUp, releaseResultOf, sendRelease } from "./voting/clean-up";
 import { HandOverListener } from "./voting/hand-over-listener";
+import { LockChecks } from "./voting/lock-checks";
 import { LockVerbs } from "./voting/lock-verbs";
 import { ScriptVerbs } from "./voting/script-verbs";
 
@@ -119,8 +120,7 @@ export class VotingNode extends SendingNode {
     const limits = new NodeLimits(options.nodeTimeoutMs);
     this.limits = limits;
     this.health = new Health({ id, serverIds, clocks, guard, limits, losses, sentinels, quickStart, infoWatch });
-    this.autoGuard = this.health.guard.auto;
-    sentinels?.start(() => this.health.review());
+    sentinels?.start(() => this.health.review(), guard.mode === "auto" && !guard.isReadOnly);
     this.locks = new Connection({
       transport: sockets?.votes,
       database: selectedDatabase,
@@ -160,6 +160,8 @@ export class VotingNode extends SendingNode {
     const setup = { connection: this.locks, limits, health: this.health, cleanUp: this.#cleanUp };
     this.scripts = new ScriptVerbs(setup);
     this.verbs = new LockVerbs(setup, this.scripts, coalesce);
+    const { auto } = this.health.guard;
+    this.autoGuard = auto && new LockChecks(setup, auto, this.verbs);
     this.subscriber = sockets?.subscriber ?? new Subscriber(createClient);
     this.handOver = new HandOverListener(this.subscriber, this.health.clock.time);
     const aside =

@@ -1,4 +1,4 @@
-import type { AcquireRequest, Fault, LockNode, NodeId } from "@/lib/engine/core";
+import type { AcquireRequest, AutoGuard, Fault, LockNode, NodeId } from "@/lib/engine/core";
 import {
   type ClientFactory,
   ClusterVotes,
@@ -45,7 +45,7 @@ export class RedisCluster {
   readonly members: Members;
   readonly reader: ShardReader;
   readonly send: Send;
-  readonly votes: Pick<LockNode, "acquire" | "extend" | "heal" | "release">;
+  readonly votes: Pick<LockNode, "acquire" | "extend" | "heal" | "release"> & Pick<AutoGuard, "check">;
   readonly #setup: ClusterSetup;
   readonly #database: number;
   readonly #router: Router;
@@ -72,6 +72,7 @@ export class RedisCluster {
       acquire: async (request) => this.#refuseVote(request) ?? votes.acquire(request),
       extend: async (request) => this.#refuseVote(request) ?? votes.extend(request),
       heal: async (request) => this.#refuseVote(request) ?? votes.heal(request),
+      check: (locks) => votes.check(locks),
       release: async (request) => checkSlots(request.resources) ?? votes.release(request),
     };
   }

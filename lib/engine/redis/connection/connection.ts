@@ -140,6 +140,18 @@ export class Connection {
     return isOpen;
   }
 
+  /** For a holder whose connection is not usable: tries a new one now, without waiting for an earlier attempt. */
+  hurry(): void {
+    if (this.#state === "suspended" || this.#state === "closed") return;
+    this.#transport.connectNow();
+    void this.#transport.replaceIfDropped(true);
+  }
+
+  /** Replaces the sockets, since the address may lead to another server now. */
+  replace(): void {
+    this.#transport.onDropped();
+  }
+
   /** Sends nothing and does not reconnect until `whenOpen` or `resume`, which repeat `onConnect` even if the socket is still there. */
   suspend(): void {
     if (this.#state === "closed" || this.#state === "suspended") return;

@@ -5,6 +5,7 @@ import { addressOf } from "./address";
 import { type Cause, CauseError, isCertificateCause } from "./cause";
 import { Connection, type Reply, type Send } from "./connection";
 import type { FileOptions } from "./file-connector";
+import { watchSwitches } from "./switch-watch";
 
 export interface SentinelEndpoint {
   /** host:port */
@@ -71,6 +72,7 @@ export class Sentinels {
   readonly #endpoints: readonly SentinelEndpoint[];
   #links: readonly Link[] = [];
   #asking: NodeJS.Timeout | null = null;
+  #stopWatches: readonly (() => void)[] = [];
   #master: Place | null = null;
   /** Since then the replies of a majority are newer, monotonic. */
   #confirmedAt = Number.NEGATIVE_INFINITY;
@@ -97,8 +99,18 @@ export class Sentinels {
     return performance.now() - this.#confirmedAt <= REPLY_COUNTS_MS ? null : this.#disagreement();
   }
 
-  /** @param onChange called when the Sentinels name another master, before anything connects to it */
-  start(onChange: () => void): void {
+  /**
+   * @param onChange called when the Sentinels name another master, before anything connects to it
+   * @param followsAtOnce also asks whenever a Sentinel announces a switch
+   */
+  start(onChange: () => void, followsAtOnce = false): void {
+    this.#stopWatches = (followsAtOnce ? this.#endpoints : []).map(({ connect }) =>
+      watchSwitches(
+        (safe) => new Redis({ ...connect, ...safe }),
+        this.name,
+        () => this.#ask(),
+      ),
+    );
     this.#onChange = onChange;
     this.#links = this.#endpoints.map(({ address, connect }) => this.#linkTo(address, connect));
     this.#asking = setInterval(() => this.#ask(), ASK_EVERY_MS);
@@ -142,6 +154,7 @@ export class Sentinels {
   async close(): Promise<void> {
     if (this.#asking !== null) clearInterval(this.#asking);
     this.#asking = null;
+    for (const stop of this.#stopWatches) stop();
     this.#onFirstReplies();
     await Promise.all(this.#links.map(({ connection }) => connection.close()));
   }

@@ -109,14 +109,22 @@ export class Transport {
     this.#ended();
   }
 
-  /** To be called while the socket owes a reply, see `isDropped`. */
-  async replaceIfDropped(): Promise<void> {
-    if (this.#isOnTrial || !this.isReady) return;
+  /**
+   * To be called while the socket owes a reply, see `isDropped`.
+   * @param isUrgent also while it is still connecting, or an earlier trial is running
+   */
+  async replaceIfDropped(isUrgent = false): Promise<void> {
+    if (isUrgent ? this.#state === "down" : this.#isOnTrial || !this.isReady) return;
     const { client } = this;
     this.#isOnTrial = true;
-    const isDead = await inBackground(() => isDropped(client.stream, this.#createClient(ONE_ATTEMPT)));
+    const { stream } = client;
+    const isDead = await inBackground(() => isDropped(stream, this.#createClient(ONE_ATTEMPT)));
     this.#isOnTrial = false;
-    if (isDead && client === this.#client) inBackground(() => this.onDropped());
+    if (!isDead || client !== this.#client || client.stream !== stream) return;
+    inBackground(() => {
+      this.onDropped();
+      this.connectNow();
+    });
   }
 
   dropIfUnused(): void {

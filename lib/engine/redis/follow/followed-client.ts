@@ -14,6 +14,8 @@ export interface ClientSource {
   /** The address, the configured login and connect timeout, and whatever else `create` needs. */
   options(): RedisOptions;
   create(options: RedisOptions): Redis;
+  /** Calls back when the client's Sentinels announce a new primary. @returns what stops each watch */
+  watchSwitches?(onSwitch: () => void): readonly (() => void)[];
   /** Asks the client's credentials provider, if it has one, for one connection of `own`. */
   requestLogin?(own: Redis): Promise<Login> | undefined;
 }
@@ -59,6 +61,11 @@ export class FollowedClient {
     own.once("end", () => this.#active.delete(own));
     if (!safe.lazyConnect) startConnecting(own);
     return own;
+  }
+
+  /** See `ClientSource.watchSwitches`. */
+  watchSwitches(onSwitch: () => void): readonly (() => void)[] {
+    return this.#source.watchSwitches?.(onSwitch) ?? [];
   }
 
   /** The application has sent AUTH. A refused one changes nothing, and its caller gets the error. */

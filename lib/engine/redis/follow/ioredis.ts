@@ -1,14 +1,25 @@
 import type { Socket } from "node:net";
 import type { Command, Redis, RedisOptions } from "ioredis";
+import type { ClientFactory } from "../connection/connection";
+import { watchSwitches } from "../connection/switch-watch";
+import { performance } from "../timers";
 import { FollowedClient, parseLogin } from "./followed-client";
 import { lookupConnector } from "./lookup-connector";
+import { runInRealTime, startConnecting } from "./real-time";
 
 const SENTINEL_OPTIONS: RedisOptions = {
-  // Would open a connection to each Sentinel. The application's client detects the failover, and the engine follows it.
+  // Its connections would keep the process alive. `watchSwitches` takes its place.
   failoverDetector: false,
   // One full round of the Sentinels per attempt. The endless retries of ioredis would keep the process alive.
   sentinelRetryStrategy: () => null,
 };
+
+/** For how long the Sentinels' announcements of one new primary count as one switch, milliseconds. */
+const SWITCH_LASTS_MS = 10_000;
+
+interface SentinelConnector {
+  connectToSentinel(endpoint: unknown, options?: RedisOptions): Redis;
+}
 
 /** Call once per client: it adds a listener and observes its AUTH commands. */
 export function followIoredis(client: Redis): FollowedClient {
@@ -22,14 +33,35 @@ export function followIoredis(client: Redis): FollowedClient {
   client.on("connect", currentAddress);
   // One for all names of this node, which `nameLookups` then schedules as a group.
   const ownConnector = lookupConnector();
+  let announcer: object | undefined;
   const followed = new FollowedClient({
+    watchSwitches(onSwitch) {
+      const connector: SentinelConnector = Reflect.get(client, "connector");
+      const { name = "", sentinelMaxConnections } = client.options;
+      let handled = { primary: "", at: 0 };
+      const sentinels = "connectToSentinel" in connector ? listSentinels(client) : null;
+      return (sentinels ?? []).slice(0, sentinelMaxConnections).map((sentinel) => {
+        const createClient: ClientFactory = (safe) => {
+          const own = connector.connectToSentinel(sentinel, { ...safe, Connector: ownConnector, lazyConnect: true });
+          runInRealTime(own);
+          startConnecting(own);
+          return own;
+        };
+        return watchSwitches(createClient, name, (primary) => {
+          if (primary === handled.primary && performance.now() - handled.at < SWITCH_LASTS_MS) return;
+          handled = { primary, at: performance.now() };
+          announcer = sentinel;
+          onSwitch();
+        });
+      });
+    },
     options() {
       const { username, password, connectTimeout, tls } = client.options;
       return { ...currentAddress(), username, password, connectTimeout, tls };
     },
     create(options) {
-      // Includes the Sentinels that the client has discovered since it was configured.
-      const sentinels = Reflect.get(client, "connector")?.sentinelIterator?.sentinels ?? client.options.sentinels;
+      // The Sentinel that announced the last switch is up, and knows the new primary.
+      const sentinels = listSentinels(client)?.toSorted((a, b) => Number(b === announcer) - Number(a === announcer));
       const Connector = client.options.Connector ?? (sentinels ? undefined : ownConnector);
       const own = client.duplicate({ ...SENTINEL_OPTIONS, sentinels, Connector, ...options });
       if (sentinels) scheduleSentinelLookups(own, ownConnector);
@@ -41,12 +73,14 @@ export function followIoredis(client: Redis): FollowedClient {
   return followed;
 }
 
+/** Includes the Sentinels that the client has discovered since it was configured. */
+function listSentinels(client: Redis): RedisOptions["sentinels"] {
+  return Reflect.get(client, "connector")?.sentinelIterator?.sentinels ?? client.options.sentinels;
+}
+
 /** ioredis makes a client of its own for each Sentinel that it asks. */
 function scheduleSentinelLookups(own: Redis, Connector: RedisOptions["Connector"]): void {
-  const connector: { connectToSentinel?(endpoint: unknown, options?: RedisOptions): unknown } = Reflect.get(
-    own,
-    "connector",
-  );
+  const connector: Partial<SentinelConnector> = Reflect.get(own, "connector");
   const connect = connector.connectToSentinel?.bind(connector);
   if (connect === undefined) return;
   connector.connectToSentinel = (endpoint, options) => connect(endpoint, { ...options, Connector });

@@ -1,12 +1,13 @@
 import { randomBytes } from "node:crypto";
-import type { Admission, AutoGuard, Marker } from "@/lib/engine/core";
+import { GRACE_PERIOD_MS, type Marker, nextSerial, RECENT_LOSS_MS, setBounded } from "@/lib/engine/core";
 import type { Reply, Send } from "../connection/connection";
 import { isCrossSlot, isDenied } from "../connection/denial";
 import { type Facts, NO_FACTS } from "../health/facts";
 import { findLatestStart } from "../health/uptime";
-import { ADMIT, ADMIT_NEW } from "../lua/scripts.generated";
+import { ADMIT } from "../lua/scripts.generated";
 import { AUTO_MARKER_KEY, MARKER_KEY } from "../scripts/keys";
 import { runScript, type ScriptInput } from "../scripts/script";
+import { systemClock } from "../system";
 import { performance, wallNow } from "../timers";
 import { parseMarker, type VersionedMarker } from "./auto-marker";
 
@@ -17,6 +18,19 @@ const REFUSAL_LASTS_MS = 10 * 60 * 1000;
 
 /** The first element of a reply that contains the marker. */
 const MARKED = -2;
+
+/** With the serial number of a vote, it makes the ID of the markers that the vote finds missing. */
+const PROCESS_NONCE = randomBytes(6).toString("hex");
+
+/**
+ * The run IDs under which this process has known a marker after its grace period. A marker that is missing there was
+ * flushed, even if the server has only just started, as in a test suite.
+ */
+export const settledRuns: Map<string, true> = new Map();
+const SETTLED_RUNS_MAX = 10_000;
+
+/** How a script reaches the server: through a proxy that may switch it, or directly. `checked` is for a holder's check. */
+export type Route = "proxied" | "direct" | "checked";
 
 /** The keys and arguments of the guard in one script call, and what its reply is read with. */
 export interface GuardInput extends ScriptInput {
@@ -35,7 +49,7 @@ interface Description extends Required<Pick<GuardInput, "sent">> {
   readonly mode: string;
   readonly version: string;
   readonly claims: string;
-  readonly isDirect: boolean;
+  readonly route: Route;
 }
 
 interface AutoGuardSetup {
@@ -48,7 +62,7 @@ interface AutoGuardSetup {
 }
 
 /** The guard mode `auto` on one node: tells each vote what this process knows of the server, and reads the marker in its reply. */
-export class NodeAutoGuard implements AutoGuard {
+export class NodeAutoGuard {
   readonly #setup: AutoGuardSetup;
   readonly #listeners = new Set<() => void>();
   readonly #nonce = randomBytes(4).toString("hex");
@@ -60,12 +74,18 @@ export class NodeAutoGuard implements AutoGuard {
   #marker: VersionedMarker | undefined;
   /** The server before a restart that no vote has reported yet, and the latest moment of that restart, monotonic. */
   #replaced: { readonly runId: string; readonly at: number } | null = null;
-  #isRestartUnannounced = false;
+  #isReconnectUnannounced = false;
+  #connections = 0;
+  /** Without a run ID: the ID of the marker before a reconnect that no vote has reported yet. */
+  #earlierId = "";
+  /** `restartStamp` of the marker before the last reconnect. */
+  #earlierRestart = -1;
+  /** The earliest time at which the server can have started, monotonic. */
+  #startedAt = Number.NEGATIVE_INFINITY;
   /** When the server last replied to a vote or to INFO, monotonic. */
   #contactAt = 0;
   #lacksInfoInScripts = false;
   #refusal: { readonly reason: string; readonly until: number } | null = null;
-  #admittedId: string | null = null;
   /** Reused until INFO or a reply brings something new. */
   #usual: Description | null = null;
 
@@ -73,8 +93,13 @@ export class NodeAutoGuard implements AutoGuard {
     this.#setup = setup;
   }
 
-  get longestTtlMs(): number {
-    return this.#marker?.longestTtlMs ?? 0;
+  get marker(): Marker | undefined {
+    return this.#marker;
+  }
+
+  /** Whether no run ID can be read, and nobody has noticed a restart since before the last reconnect. */
+  get mayHaveUnnoticedRestart(): boolean {
+    return this.#facts.runId === null && (this.#marker?.restartStamp ?? 0) <= this.#earlierRestart;
   }
 
   /** The server's error if it does not let scripts use the marker; the node then votes without the guard. */
@@ -88,20 +113,20 @@ export class NodeAutoGuard implements AutoGuard {
     return this.#listeners.size > 0;
   }
 
-  onRestart(listener: () => void): () => void {
+  onReconnect(listener: () => void): () => void {
     this.#listeners.add(listener);
     return () => this.#listeners.delete(listener);
   }
 
-  /** Sends the source, not the hash: after NOSCRIPT, later votes would overtake the admission. */
-  admit(id: string, { membership, ids }: Admission): void {
-    if (this.#admittedId === id) return;
-    this.#admittedId = id;
-    void this.#setup
-      .send("EVAL", ADMIT_NEW.source, 1, AUTO_MARKER_KEY, id, [membership, ...ids].join())
-      .then(({ kind }) => {
-        if (kind !== "answer") this.#admittedId = null;
-      });
+  /** To be called for each new socket of the votes. */
+  noteConnection(): void {
+    this.#connections += 1;
+    this.#isReconnectUnannounced = this.#connections > 1;
+    this.#earlierRestart = this.#marker?.restartStamp ?? -1;
+    if (this.#facts.runId !== null || this.#marker === undefined) return;
+    this.#earlierId ||= this.#marker.id;
+    this.#reportedServer = null;
+    this.#usual = null;
   }
 
   /** @param facts from a handshake or probe that could read INFO */
@@ -114,21 +139,23 @@ export class NodeAutoGuard implements AutoGuard {
       const wasReaddressed = this.#marker === undefined && startedAt < this.#contactAt;
       // A promoted replica has a long uptime, but the old server was still there at the last contact.
       this.#replaced = wasReaddressed ? null : { runId: markerField(before), at: Math.max(startedAt, this.#contactAt) };
-      this.#isRestartUnannounced = true;
+      this.#isReconnectUnannounced = true;
     }
     const formerId = facts.replicationId === null ? null : (facts.formerReplicationId ?? "00000000");
     this.#facts = facts;
     this.#usual = null;
-    this.#server = [facts.runId, facts.evictedKeys, formerId].map(markerField).join("|");
+    this.#server = [facts.runId, formerId, facts.evictedKeys].map(markerField).join("|");
+    this.#startedAt = now - (facts.uptimeMs ?? 0);
     this.#contactAt = now;
   }
 
-  /** To be called whenever the node can vote. After a restart, records it in the marker and lets holders check their locks. */
-  announceRestart(): void {
-    if (!this.#isRestartUnannounced) return;
-    this.#isRestartUnannounced = false;
+  /** To be called whenever the node can vote. After a reconnect, records a restart and lets holders check their locks. */
+  announceReconnect(): void {
+    if (!this.#isReconnectUnannounced) return;
+    this.#isReconnectUnannounced = false;
     // A process that has never voted here, such as a console that only watches, writes nothing.
-    const input = this.#marker === undefined ? null : this.input(0, 0, false);
+    const mayHaveRestarted = this.#marker !== undefined && (this.#replaced !== null || this.#earlierId !== "");
+    const input = mayHaveRestarted ? this.input(0, nextSerial(), "proxied") : null;
     if (input !== null) {
       const checking = runScript(this.#setup.send, ADMIT, { keys: input.keys, args: ["", 0, ...input.args] });
       void checking.then((reply) => this.read(reply, input, performance.now()));
@@ -138,34 +165,43 @@ export class NodeAutoGuard implements AutoGuard {
 
   /**
    * See `lua/includes/auto-guard.lua`.
-   * @param isDirect whether the connection closes when the server changes
+   * @param serial of the vote
    * @returns null if the node cannot be guarded
    */
-  input(notAfter: number, ttlMs: number, isDirect: boolean): GuardInput | null {
+  input(notAfter: number, serial: number, route: Route): GuardInput | null {
     if (this.#facts.isCluster || this.refusal !== null) return null;
-    const usual = this.#usual;
-    const isUsual = usual !== null && usual.isDirect === isDirect && ttlMs <= this.longestTtlMs;
-    const { mode, version, claims, sent } = isUsual ? usual : this.#describe(ttlMs, isDirect);
+    const { mode, version, claims, sent } = this.#usual?.route === route ? this.#usual : this.#describe(route);
     // Without a deadline, the server's clock could not be read.
-    return { keys: KEYS, args: [notAfter, mode, version, notAfter > 0 ? claims : `${claims}${wallNow()}`], sent };
+    const text = notAfter > 0 && mode === "auto" ? claims : `${claims}${wallNow()}`;
+    return { keys: KEYS, args: [notAfter, mode, version, text, serial], sent };
   }
 
-  #describe(ttlMs: number, isDirect: boolean): Description {
+  #describe(route: Route): Description {
     const { runId, evictionPolicy } = this.#facts;
     const [marker, server, replaced] = [this.#marker, this.#server, this.#replaced];
+    const isSettled = this.#settle();
     const isNews = server !== this.#reportedServer;
+    const isYoung = performance.now() - this.#startedAt < RECENT_LOSS_MS && !settledRuns.has(markerField(runId));
     const mayEvict = evictionPolicy !== null && evictionPolicy !== "noeviction";
-    const reads = this.#lacksInfoInScripts ? "" : `${isDirect || runId === null ? "" : "r"}${mayEvict ? "e" : ""}`;
-    const flags = `${reads}${isNews ? "n" : ""}${this.#lacksInfoInScripts ? "x" : ""}`;
-    const formerRunId = replaced?.runId ?? (this.#setup.isSingleServer() ? marker?.runId : "") ?? "";
+    const identity = runId === null ? "" : { direct: "", proxied: "r", checked: "rp" }[route];
+    const reads = this.#lacksInfoInScripts ? "" : `${identity}${mayEvict ? "e" : ""}`;
+    const flags = `${reads}${isNews ? "n" : ""}${this.#lacksInfoInScripts ? "x" : ""}${isYoung ? "y" : ""}`;
+    const earlierRunId = replaced?.runId ?? (this.#setup.isSingleServer() ? marker?.runId : "") ?? "";
     const agoMs = replaced === null ? 0 : Math.floor(performance.now() - replaced.at);
     const version = isNews ? "" : (marker?.version ?? "");
-    const isKnown = version !== "" && ttlMs <= this.longestTtlMs;
-    const claims = [flags, server, formerRunId, agoMs, this.#nonce, Math.max(ttlMs, this.longestTtlMs), ""].join("|");
+    const isKnown = version !== "" && isSettled;
+    const claims = [flags, server, earlierRunId, this.#earlierId, agoMs, PROCESS_NONCE, this.#nonce, ""].join("|");
     const mode = isKnown && reads === "" ? "auto" : "recheck";
-    const description = { mode, version, claims, isDirect, sent: { marker, server } };
-    if (isKnown && replaced === null) this.#usual = description;
+    const description = { mode, version, claims, route, sent: { marker, server } };
+    if (isKnown && replaced === null && route !== "checked") this.#usual = description;
     return description;
+  }
+
+  /** Adds the marker's run ID to `settledRuns` if its grace period is over. @returns whether it is */
+  #settle(): boolean {
+    if (this.#marker === undefined || this.#marker.restartedAt + GRACE_PERIOD_MS > systemClock.now()) return false;
+    setBounded(settledRuns, this.#marker.runId, true, SETTLED_RUNS_MAX);
+    return true;
   }
 
   /** Separates the marker from the reply of a script. @param receivedAt monotonic */
@@ -174,7 +210,10 @@ export class NodeAutoGuard implements AutoGuard {
     if (sent.server === this.#server) this.#contactAt = receivedAt;
     if (!Array.isArray(reply.value) || reply.value[0] !== MARKED) return { reply, marker: sent.marker };
     const [, text, now, error, lacksInfo, value] = reply.value as readonly unknown[];
-    const marker = parseMarker(String(text), Number(now) - receivedAt);
+    // On the engine's clock, which unlike `receivedAt` goes on while the machine sleeps.
+    const parsed = parseMarker(String(text), Number(now) - systemClock.now());
+    const isBlind = parsed !== undefined && this.#facts.runId === null;
+    const marker = isBlind ? { ...parsed, run: `${parsed.restartStamp}|${this.#connections}` } : parsed;
     const failure = String(error);
     this.#usual = null;
     this.#lacksInfoInScripts ||= lacksInfo === 1;
@@ -186,7 +225,9 @@ export class NodeAutoGuard implements AutoGuard {
     if (failure === "") {
       this.#marker = marker;
       this.#reportedServer = sent.server;
+      this.#earlierId = "";
       if (sent.server === this.#server) this.#replaced = null;
+      this.#settle();
     }
     return { reply: { kind: "answer", value }, marker };
   }

@@ -98,16 +98,6 @@ export function memberOf({ place, database }: Pick<NodeEndpoint, "place" | "data
   return database === 0 ? place : `${place}/${database}`;
 }
 
-/** @throws RangeError for a master behind Sentinels without the full guard */
-export function checkGuard({ isFull, isReadOnly }: Guard, nodes: readonly Pick<NodeEndpoint, "place">[]): void {
-  if (isFull || isReadOnly || !nodes.some(({ place }) => place.startsWith(BEHIND_SENTINELS))) return;
-  throw new RangeError(
-    "Masters behind Sentinels need the restart guard in the mode full: a failover may lose locks, and that mode keeps the new master from voting until they have expired. " +
-      'Set guard: { mode: "full", maxTtlMs } in every client, and expect acquires to fail for the first maxTtlMs (docs/restart-guard.md). ' +
-      "To accept the risk instead, pass the ioredis client new Redis({ sentinels, name }).",
-  );
-}
-
 /** ioredis uses `localhost` by default, other clients 127.0.0.1. */
 function memberName(member: string): string {
   return member.toLowerCase().replace(/^localhost(?=[:/]|$)/, "127.0.0.1");

@@ -1,9 +1,9 @@
-import { describeLoss, type Fault } from "@/lib/engine/core";
+import { describeLoss, type Fault, nextSerial } from "@/lib/engine/core";
 import { isDenied } from "../connection/denial";
 import { MARKER_KEY } from "../scripts/keys";
 import type { Admission } from "../scripts/votes";
 import { performance } from "../timers";
-import type { GuardInput, NodeAutoGuard } from "./auto-guard";
+import type { GuardInput, NodeAutoGuard, Route } from "./auto-guard";
 import type { Guard } from "./guard";
 import type { ServerTime } from "./server-time";
 
@@ -99,9 +99,9 @@ export class NodeGuard {
   }
 
   /** The keys and arguments after those of the verb. @param notAfter latest execution, see `notAfter()`; 0 = no limit */
-  words(notAfter = 0, ttlMs = 0, isDirect = false): GuardInput {
-    if (!this.isFull) return this.auto?.input(notAfter, ttlMs, isDirect) ?? unguardedInput(notAfter);
-    const mode = isDirect ? "connection" : this.#guard.mode;
+  words(notAfter = 0, serial = nextSerial(), route: Route = "proxied"): GuardInput {
+    if (!this.isFull) return this.auto?.input(notAfter, serial, route) ?? unguardedInput(notAfter);
+    const mode = route === "direct" ? "connection" : this.#guard.mode;
     const { configHash, knownTtlMs } = this.#guard;
     const { runId, durability } = this.#identity();
     return { keys: [MARKER_KEY], args: [notAfter, mode, runId ?? "", configHash, knownTtlMs, durability] };
@@ -118,8 +118,9 @@ export class NodeGuard {
   }
 
   /** As `words`, for votes: on a direct connection the script need not read the run_id again. */
-  wordsOfVote(notAfter: number, ttlMs: number): GuardInput {
-    return this.words(notAfter, ttlMs, this.#directRunId !== null && this.#directRunId === this.#identity().runId);
+  wordsOfVote(notAfter: number, serial?: number): GuardInput {
+    const isDirect = this.#directRunId !== null && this.#directRunId === this.#identity().runId;
+    return this.words(notAfter, serial, isDirect ? "direct" : "proxied");
   }
 
   /** For a bootstrap: the ttls of earlier locks no longer matter. */

@@ -7,6 +7,7 @@ import { BOOTSTRAP, DRAIN, UNDRAIN } from "../lua/scripts.generated";
 import type { BootstrapAnswer, DrainAnswer } from "../master";
 import { runScript, type Script } from "../scripts/script";
 import { admissionOf, faultOf, UNEXPECTED } from "../scripts/votes";
+import { performance } from "../timers";
 import type { NodeGuard } from "./node-guard";
 
 // What an operator can change about the restart guard of one node.
@@ -66,10 +67,11 @@ async function change(
   what: Script,
   receipt: string,
 ): Promise<DrainAnswer> {
-  const { keys, args } = guard.words();
-  const sent = runScript(connection.send, what, { keys, args: [receipt, 0, ...args] });
-  const reply = await whileAnswering(connection, sent, limits.actionMs);
-  if (reply.kind === "timeout") return reply;
+  const input = guard.words();
+  const sent = runScript(connection.send, what, { keys: input.keys, args: [receipt, 0, ...input.args] });
+  const received = await whileAnswering(connection, sent, limits.actionMs);
+  if (received.kind === "timeout") return received;
+  const reply = guard.auto?.read(received, input, performance.now()).reply ?? received;
   if (reply.kind !== "answer") return faultOf(reply);
   const admission = admissionOf(reply.value);
   if (admission === null) return UNEXPECTED;

@@ -133,9 +133,8 @@ export function unsafeReason({
   return missingRights;
 }
 
-/** Applications get other advice than the console: with the URL, they would need the guard and its first quarantine. */
 export const IS_SENTINEL =
-  "this is a Sentinel, which stores no locks: replace all Sentinels with one entry that names their master. In an application, pass the ioredis client new Redis({ sentinels, name }), with which a failover can lose locks (docs/engine-connections.md). In the console, use sentinel://HOST:PORT,HOST:PORT/NAME";
+  "this is a Sentinel, which stores no locks: replace all Sentinels with one entry that names their master, sentinel://HOST:PORT,HOST:PORT/NAME";
 
 /** See `MasterStatus.wrongServer`. */
 export function findWrongServer({

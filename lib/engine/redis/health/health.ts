@@ -9,7 +9,7 @@ import type { NodeLimits } from "../connection/node-limits";
 import type { Sentinels } from "../connection/sentinels";
 import { withinLimit } from "../connection/time-limit";
 import { NodeAutoGuard } from "../guard/auto-guard";
-import { findRecentLoss, parseMarker } from "../guard/auto-marker";
+import { parseMarker } from "../guard/auto-marker";
 import { ClockWatch } from "../guard/clock-watch";
 import type { Clocks } from "../guard/clocks";
 import type { Guard } from "../guard/guard";
@@ -69,9 +69,6 @@ const FENCES_DOUBTFUL_MS = 10 * 60 * 1000;
 
 const MARKER_LENGTH_MAX = 4096;
 
-const NEEDS_GUARD =
-  "acquiring through Sentinel needs the full restart guard (REDLOCK_GUARD=full), since a failover may lose locks";
-
 /** The last known state of one node. Reads it again with each probe, and notifies listeners when it changes. */
 export class Health {
   readonly clock: ClockWatch;
@@ -93,7 +90,6 @@ export class Health {
   readonly #refused = new RefusedCommands();
   readonly #warnings = new Warnings();
   readonly #isQuick: boolean;
-  readonly #needsGuard: boolean;
   /** The handshake left scripts and permissions to a probe. */
   #isSetupDue = false;
   /** Of the last handshake. One that is repeated on the same socket finds the scripts still loaded. */
@@ -109,7 +105,6 @@ export class Health {
   constructor(options: HealthOptions) {
     this.#options = options;
     this.#isQuick = options.quickStart === true && !options.guard.isFull;
-    this.#needsGuard = options.sentinels !== undefined && !options.guard.isFull && !options.guard.isReadOnly;
     this.#figures = new KnownFigures(options.sentinels !== undefined);
     this.clock = new ClockWatch({
       ...options,
@@ -142,7 +137,6 @@ export class Health {
 
   /** Why no vote may be requested of this node, although it replies; null when one may. */
   unsafeReason(): string | null {
-    if (this.#needsGuard) return findWrongServer(this.#safety) ?? NEEDS_GUARD;
     // Before a login, Redis answers a command as long as a guarded vote with a protocol error, and closes the connection.
     const { refusal } = this.#facts;
     if (this.guard.auto !== undefined && refusal?.startsWith("NOAUTH")) return refusal;
@@ -185,6 +179,7 @@ export class Health {
     const beganAt = performance.now();
     const noteInfo = this.#options.infoWatch?.beginReading(true);
     const isRepeated = this.#isQuick && socket === this.#socket;
+    if (socket !== this.#socket) this.guard.auto?.noteConnection();
     this.#socket = socket;
     if (!isRepeated) this.#isSetupDue = this.#isQuick || this.#proxy.isActive;
     socket.cork();
@@ -274,12 +269,11 @@ export class Health {
       keys: this.#figures.keys,
       flushes: this.#options.losses.flushes,
       counters: { evictedKeys, loadedKeys, flushes, deletes, replicationOffset, promotionOffset },
-      recentLoss: findRecentLoss(this.#marker, performance.now()),
+      marker: this.#marker,
       completeUntil: this.#options.losses.completeUntil,
-      refusesGrants: grantRefusal(outlook) ?? (this.#needsGuard ? NEEDS_GUARD : this.#unsafePeriods.reason),
+      refusesGrants: grantRefusal(outlook) ?? this.#unsafePeriods.reason,
       refusesWrites: grantRefusal({ facts: this.#facts, denial: null }) !== null,
       refusesDeletions: deletionRefusal(this.#facts) ?? undefined,
-      needsGuard: this.#needsGuard,
       isBehindProxy: this.#proxy.isConfirmed,
       replica: readReplicaStatus(this.#facts),
       wrongServer: this.#locks?.isOpen ? findWrongServer(outlook) : null,
@@ -319,7 +313,7 @@ export class Health {
   /** Notifies the listeners if the state or condition has changed, whether the node votes, or which warnings it has. */
   review(): void {
     const { isLoading, role } = this.#facts;
-    if (this.#locks?.isUsable && !isLoading && role === "master") this.guard.auto?.announceRestart();
+    if (this.#locks?.isUsable && !isLoading && role !== "replica") this.guard.auto?.announceReconnect();
     const summary = this.#summary();
     if (summary === this.#lastSummary) return;
     this.#lastSummary = summary;

@@ -48,6 +48,7 @@ local kind = keyType(resource)
 local isOwn = own and kind == 'string' and holds(resource, own)
 local refusal = checkGuard(guard, kind ~= 'none' and not isOwn)
 if refusal then return refusal end
+if guard.graceMs and (kind == 'none' or isOwn) then return withMarker(guard, graceReply(guard)) end
 
 if last and tonumber(last) > tonumber(round) then return redis.error_reply('ERR an older acquire of this waiter') end
 local now = guard.now > 0 and guard.now or clockMs()

@@ -106,7 +106,8 @@ while group < #ARGV do
 
   -- Requests for one resource try a fast path. If it does not succeed it has written nothing, and the verb runs in full.
   local isFastRelease = width == 1 and isRelease
-  local isFastAcquire = width == 1 and not refusal and (isFenced or verb == 'a') and pcall(recordTtl, guard, tonumber(ttl))
+  local isFastAcquire = width == 1 and not refusal and not guard.graceMs and (isFenced or verb == 'a')
+    and pcall(recordTtl, guard, tonumber(ttl))
   local counters = isFenced and isFastAcquire and fencing.readCounters(water, KEYS, key + 1, key + 2 * size - 1)
   if isFastRelease and verb == 'v' and deleteIfAllHeld(KEYS, key, key + size - 1, ARGV, first) then
     count, key = count + size, key + size

@@ -15,18 +15,19 @@
 
 local guard = openGuard(KEYS, ARGV)
 if guard.autoKey then checkMarker(guard) end
-local autoKey = guard.autoKey or guardKey(guard, 'auto')
+local autoKey = guard.autoKey or guardKey(guard, 'losses')
 local marker = parseMarker(redis.pcall('GET', autoKey))
 if marker then
-  marker.cause, marker.lostAt, marker.restartedAt, marker.emptiedAt, marker.longestTtl = 'ended', 0, 0, 0, LONGEST_TTL_MIN
-  local _, failure = writeMarker(autoKey, marker)
+  marker.cause, marker.restartedAt, marker.flushedAt, marker.evictedAt, marker.emptiedAt = 'ended', 0, 0, 0, 0
+  local text, failure = writeMarker(autoKey, marker)
   if failure then return redis.error_reply(failure) end
+  if guard.autoKey then guard.report = { -2, text, clockMs(true), '', 0 } end
 end
 if guard.autoKey then
   local runId, rest = string.match(redis.call('GET', guard.fullKey) or '', '^(%x+)|%d+|(.*)|%a+$')
   if runId then redis.call('SET', guard.fullKey, runId .. '|0|' .. rest .. '|bootstrap') end
   if not marker then return redis.error_reply(guard.report[4]) end
-  return guardReply(guard, 'admitted', 0, '')
+  return withMarker(guard, guardReply(guard, 'admitted', 0, ''))
 end
 
 local before = string.match(redis.call('GET', guard.key) or '', '^(%x+)|')

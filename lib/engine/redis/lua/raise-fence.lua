@@ -16,24 +16,11 @@
     { 0, 'fence', ... }                  no fence can be issued, see includes/fences.lua
 ]]
 --- @include "includes/fences"
---- @include "includes/inspect-key"
+--- @include "includes/find-mismatch"
 
 local count = (#KEYS - 1) / 2
-local missing = 0
-for index = 1, count do
-  local kind = keyType(KEYS[index])
-  if kind == 'none' then
-    if missing == 0 then missing = index end
-  elseif kind ~= 'string' or not holds(KEYS[index], ARGV[1]) then
-    return { index, describeKey(KEYS[index], kind) }
-  end
-end
-if missing > 0 then return { missing } end
-local high, floor = readHighWater(KEYS[#KEYS])
-if not high then return { 0, 'fence', 0, 'lost', 0 } end
-local fence = tonumber(ARGV[2])
-for index = count + 1, 2 * count do
-  writeCounters(KEYS, index, index, math.max(fence, tonumber(redis.call('GET', KEYS[index]) or 0)))
-end
-writeHighWater(KEYS[#KEYS], math.max(fence, high), floor)
+local mismatch = findMismatch(KEYS, 1, count, ARGV[1])
+if mismatch then return mismatch end
+if not readHighWater(KEYS[#KEYS]) then return { 0, 'fence', 0, 'lost', 0 } end
+raiseFence(KEYS, count + 1, 2 * count, KEYS[#KEYS], tonumber(ARGV[2]))
 return 0

@@ -1,18 +1,18 @@
 // Generated from the .lua files by `npm run lua`. Do not edit.
 import { script } from "../scripts/script";
 
-const AUTO_MARKER_0 = `local LONGEST_TTL_MIN = 60000
+const AUTO_MARKER_0 = `local GRACE_PERIOD_MS = 2000
 local function parseMarker(text)
   local marker = {}
-  marker.id, marker.revision, marker.cause, marker.lostAt, marker.restartedAt, marker.emptiedAt, marker.longestTtl,
-  marker.runId, marker.evicted, marker.formerId, marker.hasFences, marker.admission = string.match(
-    type(text) == 'string' and text or '', '^(%w+)|(%d+)|(%a+)|(%d+)|(%d+)|(%d+)|(%d+)|(%w*)|(%w*)|(%w*)|([01])|([%w,]*)')
+  marker.id, marker.revision, marker.cause, marker.restartedAt, marker.flushedAt, marker.evictedAt, marker.emptiedAt,
+  marker.createdAt, marker.runId, marker.evicted, marker.formerId, marker.hasFences = string.match(
+    type(text) == 'string' and text or '', '^(%w+)|(%d+)|(%a+)|(%d+)|(%d+)|(%d+)|(%d+)|(%d+)|(%w*)|(%w*)|(%w*)|([01])')
   return marker.id and marker
 end
 local function writeMarker(key, marker)
-  local text = string.format('%s|%.0f|%s|%.0f|%.0f|%.0f|%.0f|%s|%s|%s|%s|%s', marker.id, marker.revision + 1,
-    marker.cause, marker.lostAt, marker.restartedAt, marker.emptiedAt, marker.longestTtl, marker.runId, marker.evicted,
-    marker.formerId, marker.hasFences, marker.admission)
+  local text = string.format('%s|%.0f|%s|%.0f|%.0f|%.0f|%.0f|%.0f|%s|%s|%s|%s', marker.id, marker.revision + 1,
+    marker.cause, marker.restartedAt, marker.flushedAt, marker.evictedAt, marker.emptiedAt, marker.createdAt,
+    marker.runId, marker.evicted, marker.formerId, marker.hasFences)
   return text, redis.pcall('SET', key, text).err
 end`;
 
@@ -22,29 +22,28 @@ const CLOCK_1 = `local function clockMs(isOptional)
   return time[1] * 1000 + math.floor(time[2] / 1000)
 end`;
 
-const AUTO_GUARD_2 = `local function updateFacts(guard, marker, flags, claimed)
-  local function has(flag) return string.find(flags, flag, 1, true) end
+const AUTO_GUARD_2 = `local function updateFacts(guard, marker, claimed, has)
   local isChanged, cause = false, nil
   local function update(name, section, label, isAlwaysRead, causeOfChange)
     local stored, value = marker[name], nil
-    if not isAlwaysRead and (claimed[name] == '' or claimed[name] == stored) then return end
+    local function isNews(text) return text ~= '' and text ~= stored and (text ~= '00000000' or stored == '') end
+    if not isAlwaysRead and not isNews(claimed[name]) then return end
     local isKnown = stored == '' and not isAlwaysRead and not has('r')
     local info = not isKnown and not has('x') and not guard.lacksInfo and redis.pcall('INFO', section)
     local _, at = string.find(type(info) == 'string' and info or '', label, 1, true)
     if at then value = string.sub(string.match(info, '^%w*', at + 1), -8) end
     if type(info) == 'table' then guard.lacksInfo = true end
     if not value and (has('n') or stored == '') then value = claimed[name] end
-    if not value or value == '' or value == stored then return end
+    if not value or not isNews(value) then return end
     marker[name], isChanged = value, true
-    if name == 'evicted' and stored ~= '' and tonumber(value) < tonumber(stored) then causeOfChange = 'reset' end
-    if stored ~= '' and not (name == 'formerId' and value == '00000000') then cause = cause or causeOfChange end
+    if stored ~= '' then cause = cause or causeOfChange end
   end
   update('runId', 'server', 'run_id:', has('r'), 'restarted')
+  update('formerId', 'replication', 'master_replid2:', has('p') or cause, 'replica')
   update('evicted', 'stats', 'evicted_keys:', has('e'), 'evicted')
-  update('formerId', 'replication', 'master_replid2:', false, 'replica')
   return isChanged, cause
 end
-local function checkMarker(guard)
+local function checkMarker(guard, cause)
   local text = redis.pcall('GET', guard.autoKey) or ''
   if type(text) == 'table' then
     guard.report = { -2, '', 0, text.err, 0 }
@@ -52,28 +51,40 @@ local function checkMarker(guard)
   end
   local version = guard.args[5]
   local isKnown = version ~= '' and string.sub(text, 1, #version) == version
-  if isKnown and guard.mode == 'auto' then return end
-  local claimed, flags, formerRunId, agoMs, nonce, ttl, clientNow = {}, nil, nil, nil, nil, nil, nil
-  flags, claimed.runId, claimed.evicted, claimed.formerId, formerRunId, agoMs, nonce, ttl, clientNow =
-    string.match(guard.args[6], '^(%a*)|(%w*)|(%w*)|(%w*)|(%w*)|(%d+)|(%w+)|(%d+)|(%d*)$')
-  ttl = tonumber(ttl)
-  local stored = parseMarker(text)
-  local marker = stored or parseMarker('0|0|missing|0|0|0|' .. LONGEST_TTL_MIN .. '||||0|')
-  local isChanged, cause = updateFacts(guard, marker, flags, claimed)
-  if not stored then cause = 'missing' end
-  local isEmptied = (cause or marker.cause) == 'missing' and formerRunId ~= '' and marker.runId ~= '' and formerRunId ~= marker.runId
-  if ttl > tonumber(marker.longestTtl) then marker.longestTtl, isChanged = ttl, true end
-  if isKnown and not (isChanged or isEmptied or guard.lacksInfo) then return end
+  if isKnown and guard.mode == 'auto' and not cause then return end
+  local claimed, flags, earlierRunId, earlierId, agoMs, process, nonce, clientNow = {}, nil, nil, nil, nil, nil, nil, nil
+  flags, claimed.runId, claimed.formerId, claimed.evicted, earlierRunId, earlierId, agoMs, process, nonce, clientNow =
+    string.match(guard.args[6], '^(%a*)|(%w*)|(%w*)|(%w*)|(%w*)|(%w*)|(%d+)|(%w+)|(%w+)|(%d*)$')
+  local function has(flag) return string.find(flags, flag, 1, true) end
   local now = guard.now > 0 and guard.now or clockMs(true)
-  local isOwnClock = now > 0
-  if not isOwnClock then now = tonumber(clientNow) or guard.deadline end
-  if cause then marker.lostAt, marker.cause, marker.hasFences = now, cause, '0' end
-  if cause == 'restarted' or isEmptied then marker.restartedAt = marker.lostAt end
-  if isEmptied then marker.cause, marker.emptiedAt = 'emptied', math.min(math.max(1, now - agoMs), marker.lostAt) end
-  if cause or isEmptied then marker.id, marker.admission, isChanged = nonce .. now % 1000000, '', true end
-  for _, name in ipairs({ 'lostAt', 'restartedAt', 'emptiedAt' }) do
-    if isOwnClock and tonumber(marker[name]) > now then marker[name], isChanged = now, true end
+  if now == 0 then now = tonumber(clientNow) or guard.deadline end
+  local stored = parseMarker(text)
+  local marker = stored or parseMarker('0|0|missing|0|0|0|0|0||||0')
+  local isChanged, found = updateFacts(guard, marker, claimed, has)
+  local sawRestart = earlierRunId ~= '' and marker.runId ~= '' and earlierRunId ~= marker.runId
+    or earlierId ~= '' and earlierId ~= marker.id
+  local hasEvicted = marker.evicted ~= '' and marker.evicted ~= '0'
+  cause = cause or found
+  if not stored then
+    local hasStarted = sawRestart or has('y') or claimed.runId == '' or claimed.runId ~= marker.runId
+    cause, marker.createdAt = hasStarted and 'started' or hasEvicted and 'evicted' or 'missing', now
   end
+  if cause then
+    marker[cause == 'missing' and 'flushedAt' or cause == 'evicted' and 'evictedAt' or 'restartedAt'] = now
+    if cause == 'restarted' or cause == 'replica' then marker.createdAt = 0 end
+    local isShared = not stored and not hasEvicted and not guard.isInFullUse
+    marker.id, marker.cause, marker.hasFences, isChanged = (isShared and process or nonce) .. guard.args[7], cause, '0', true
+  end
+  if sawRestart and tonumber(marker.createdAt) > 0 then
+    marker.emptiedAt = math.min(math.max(1, now - agoMs), tonumber(marker.createdAt))
+    marker.id, marker.cause, marker.createdAt, isChanged = nonce .. guard.args[7], 'emptied', 0, true
+  end
+  for _, name in ipairs({ 'restartedAt', 'flushedAt', 'evictedAt', 'emptiedAt', 'createdAt' }) do
+    if tonumber(marker[name]) > now then marker[name], isChanged = now, true end
+  end
+  local graceMs = marker.restartedAt + GRACE_PERIOD_MS - now
+  guard.graceMs = graceMs > 0 and graceMs or nil
+  if isKnown and not (isChanged or guard.lacksInfo) then return end
   local failure = nil
   if isChanged then text, failure = writeMarker(guard.autoKey, marker) end
   guard.report = { -2, text, now, failure or '', guard.lacksInfo and 1 or 0 }
@@ -98,6 +109,7 @@ const GUARD_3 = `local function openGuard(keys, args)
 end
 local function quarantineMs(ttl) return math.ceil(ttl * 1.01) + 2 end
 local function guardReply(guard, status, number, text) return { 0, status, number, text, guard.longestTtl or 0 } end
+local function graceReply(guard) return guardReply(guard, 'grace', guard.graceMs, '') end
 local function guardKey(guard, name) return string.sub(guard.key, 1, -5) .. name end
 local function saveMarker(guard, call, longestTtl, wasDurable)
   local marker = string.format('%s|%.0f|%s|%.0f|%s|%s', guard.runId, guard.untilMs, guard.membership,
@@ -117,6 +129,7 @@ local function checkGuard(guard, cannotGrant)
   if guard.autoKey then
     local full = redis.pcall('GET', guard.fullKey)
     if type(full) == 'string' and string.sub(full, -6) == '|drain' then return guardReply(guard, 'drained', 0, '') end
+    guard.isInFullUse = type(full) == 'string'
     checkMarker(guard)
   end
   if not guard.key then return nil end
@@ -191,6 +204,13 @@ end
 local function writeCounters(keys, first, last, fence)
   local text = string.format('%.0f', fence)
   for index = first, last do redis.call('SET', keys[index], text, 'PX', RETENTION_MS) end
+end
+local function raiseFence(keys, first, last, highWater, fence)
+  for index = first, last do
+    writeCounters(keys, index, index, math.max(fence, tonumber(redis.call('GET', keys[index]) or 0)))
+  end
+  local high, floor = readHighWater(highWater)
+  if high then writeHighWater(highWater, math.max(fence, high), floor) end
 end`;
 
 const INSPECT_KEY_5 = `local function keyType(key)
@@ -239,6 +259,7 @@ local function findHolder(guard, keys, first, last)
 end
 local function acquireFencedKeys(guard, keys, first, last, token, ttl, water, proposed, limit)
   local isSingle, firstCounter, lastCounter = first == last, last + 1, 2 * last - first + 1
+  if guard.graceMs then return findHolder(guard, keys, first, last) or graceReply(guard) end
   loadHighWater(water)
   local holder = not isSingle and findHolder(guard, keys, first, last)
   if holder then return holder end
@@ -317,6 +338,7 @@ local kind = keyType(resource)
 local isOwn = own and kind == 'string' and holds(resource, own)
 local refusal = checkGuard(guard, kind ~= 'none' and not isOwn)
 if refusal then return refusal end
+if guard.graceMs and (kind == 'none' or isOwn) then return withMarker(guard, graceReply(guard)) end
 if last and tonumber(last) > tonumber(round) then return redis.error_reply('ERR an older acquire of this waiter') end
 local now = guard.now > 0 and guard.now or clockMs()
 local score = redis.call('ZSCORE', queue, id)
@@ -375,7 +397,7 @@ const SET_IF_FREE_10 = `local function setIfFree(key, token, ttl)
 end`;
 
 const ACQUIRE_KEYS_11 = `local function acquireKeys(guard, keys, first, last, token, ttl)
-  if first == last then
+  if first == last and not guard.graceMs then
     recordTtl(guard, tonumber(ttl))
     if setIfFree(keys[first], token, ttl) then return 0 end
   end
@@ -386,6 +408,7 @@ const ACQUIRE_KEYS_11 = `local function acquireKeys(guard, keys, first, last, to
       return { index - first + 1, describeKey(keys[index], kind) }
     end
   end
+  if guard.graceMs then return graceReply(guard) end
   recordTtl(guard, tonumber(ttl))
   for index = first, last do redis.call('SET', keys[index], token, 'PX', ttl, 'NX') end
   return 0
@@ -413,16 +436,6 @@ local refusal = checkGuard(guard)
 if refusal then return refusal end
 return withMarker(guard, acquireKeys(guard, KEYS, 1, #KEYS, ARGV[1], ARGV[2]))`);
 
-export const ADMIT_NEW = script(`
-${AUTO_MARKER_0}
-local function countNodes(admission) return tonumber(string.match(admission, '^%d+') or 0) end
-local marker = parseMarker(redis.call('GET', KEYS[1]))
-if marker and marker.id == ARGV[1] and countNodes(marker.admission) < countNodes(ARGV[2]) then
-  marker.admission = ARGV[2]
-  writeMarker(KEYS[1], marker)
-end
-return 0`);
-
 export const ADMIT = script(`
 ${AUTO_MARKER_0}
 ${CLOCK_1}
@@ -443,23 +456,29 @@ if refusal then return refusal end
 recordTtl(guard, 0)
 return withMarker(guard, guardReply(guard, 'admitted', 0, ''))`);
 
-const EXTEND_KEYS_12 = `local function holdsAny(key, tokens)
+const FIND_MISMATCH_12 = `local function holdsAny(key, tokens)
   for token in string.gmatch(tokens, '%Z+') do
     if holds(key, token) then return true end
   end
   return false
 end
-local function extendKeys(guard, keys, first, last, tokens, ttl)
-  local token, missing = string.match(tokens, '%Z*'), 0
+local function findMismatch(keys, first, last, tokens)
+  local missing = nil
   for index = first, last do
-    local kind = keyType(keys[index])
-    if kind == 'none' then
-      if missing == 0 then missing = index - first + 1 end
-    elseif kind ~= 'string' or not holdsAny(keys[index], tokens) then
-      return { index - first + 1, describeKey(keys[index], kind) }
+    if not holdsAny(keys[index], tokens) then
+      local kind = keyType(keys[index])
+      if kind ~= 'none' then return { index - first + 1, describeKey(keys[index], kind) } end
+      missing = missing or { index - first + 1 }
     end
   end
-  if missing > 0 then return { missing } end
+  return missing
+end`;
+
+const EXTEND_KEYS_13 = `local function extendKeys(guard, keys, first, last, tokens, ttl)
+  local token = string.match(tokens, '%Z*')
+  if token ~= tokens and guard.graceMs then return graceReply(guard) end
+  local mismatch = findMismatch(keys, first, last, tokens)
+  if mismatch then return mismatch end
   recordTtl(guard, tonumber(ttl))
   for index = first, last do
     local left = tonumber(redis.pcall('PTTL', keys[index])) or -1
@@ -472,7 +491,7 @@ local function extendKeys(guard, keys, first, last, tokens, ttl)
   return 0
 end`;
 
-const HEAL_KEYS_13 = `local function healKeys(guard, keys, first, last, token, ttl)
+const HEAL_KEYS_14 = `local function healKeys(guard, keys, first, last, token, ttl)
   for index = first, last do
     local kind = keyType(keys[index])
     if kind ~= 'none' and (kind ~= 'string' or not holds(keys[index], token)) then
@@ -484,7 +503,7 @@ const HEAL_KEYS_13 = `local function healKeys(guard, keys, first, last, token, t
   return 0
 end`;
 
-const RELEASE_KEYS_14 = `local function releaseKeys(keys, first, last, token)
+const RELEASE_KEYS_15 = `local function releaseKeys(keys, first, last, token)
   local gone, other = 0, nil
   for index = first, last do
     if holds(keys[index], token) then
@@ -501,7 +520,7 @@ const RELEASE_KEYS_14 = `local function releaseKeys(keys, first, last, token)
   return other or gone
 end`;
 
-const FENCED_FAST_PATH_15 = `local function readCounters(water, keys, first, last)
+const FENCED_FAST_PATH_16 = `local function readCounters(water, keys, first, last)
   loadHighWater(water)
   local names = {}
   for index = first, last, 2 do names[#names + 1] = keys[index] end
@@ -556,16 +575,17 @@ ${RESTORE_EXPIRY_6}
 ${SET_IF_FREE_10}
 local function loadVerbs()
 ${ACQUIRE_KEYS_11}
-${EXTEND_KEYS_12}
-${HEAL_KEYS_13}
-${RELEASE_KEYS_14}
+${FIND_MISMATCH_12}
+${EXTEND_KEYS_13}
+${HEAL_KEYS_14}
+${RELEASE_KEYS_15}
   local function release(_, keys, first, last, token) return releaseKeys(keys, first, last, token) end
   return { a = acquireKeys, e = extendKeys, h = healKeys, r = release, v = release }
 end
 local function loadFencing(key)
 ${FENCES_4}
 ${ACQUIRE_FENCED_KEYS_7}
-${FENCED_FAST_PATH_15}
+${FENCED_FAST_PATH_16}
   return openHighWater(key),
     { acquire = acquireFencedKeys, setIfFree = setFencedIfFree, readCounters = readCounters, flush = flushHighWater }
 end
@@ -590,7 +610,8 @@ while group < #ARGV do
     refusal = deadline > 0 and guard.now > deadline and { 0, 'stale', guard.now, '', 0 } or guardRefusal
   end
   local isFastRelease = width == 1 and isRelease
-  local isFastAcquire = width == 1 and not refusal and (isFenced or verb == 'a') and pcall(recordTtl, guard, tonumber(ttl))
+  local isFastAcquire = width == 1 and not refusal and not guard.graceMs and (isFenced or verb == 'a')
+    and pcall(recordTtl, guard, tonumber(ttl))
   local counters = isFenced and isFastAcquire and fencing.readCounters(water, KEYS, key + 1, key + 2 * size - 1)
   if isFastRelease and verb == 'v' and deleteIfAllHeld(KEYS, key, key + size - 1, ARGV, first) then
     count, key = count + size, key + size
@@ -628,18 +649,19 @@ ${AUTO_GUARD_2}
 ${GUARD_3}
 local guard = openGuard(KEYS, ARGV)
 if guard.autoKey then checkMarker(guard) end
-local autoKey = guard.autoKey or guardKey(guard, 'auto')
+local autoKey = guard.autoKey or guardKey(guard, 'losses')
 local marker = parseMarker(redis.pcall('GET', autoKey))
 if marker then
-  marker.cause, marker.lostAt, marker.restartedAt, marker.emptiedAt, marker.longestTtl = 'ended', 0, 0, 0, LONGEST_TTL_MIN
-  local _, failure = writeMarker(autoKey, marker)
+  marker.cause, marker.restartedAt, marker.flushedAt, marker.evictedAt, marker.emptiedAt = 'ended', 0, 0, 0, 0
+  local text, failure = writeMarker(autoKey, marker)
   if failure then return redis.error_reply(failure) end
+  if guard.autoKey then guard.report = { -2, text, clockMs(true), '', 0 } end
 end
 if guard.autoKey then
   local runId, rest = string.match(redis.call('GET', guard.fullKey) or '', '^(%x+)|%d+|(.*)|%a+$')
   if runId then redis.call('SET', guard.fullKey, runId .. '|0|' .. rest .. '|bootstrap') end
   if not marker then return redis.error_reply(guard.report[4]) end
-  return guardReply(guard, 'admitted', 0, '')
+  return withMarker(guard, guardReply(guard, 'admitted', 0, ''))
 end
 local before = string.match(redis.call('GET', guard.key) or '', '^(%x+)|')
 guard.runId, guard.untilMs, guard.membership, guard.longestTtl, guard.cause =
@@ -648,6 +670,26 @@ if before ~= guard.runId and guard.durable ~= '1' then redis.call('DEL', guardKe
 guard.wasDurable = guard.durable == '1' and '1' or '0'
 saveMarker(guard)
 return guardReply(guard, 'admitted', 0, '')`);
+
+export const CHECK = script(`
+${AUTO_MARKER_0}
+${CLOCK_1}
+${AUTO_GUARD_2}
+${GUARD_3}
+${INSPECT_KEY_5}
+${FIND_MISMATCH_12}
+local guard = openGuard(KEYS, ARGV)
+local refusal = checkGuard(guard)
+if refusal then return refusal end
+local denial = guard.autoKey and redis.pcall('SET', guard.autoKey, '', 'NX')
+if denial and string.find(denial.err or '', 'READONLY', 1, true) then return denial end
+local replies, key = {}, 1
+for lock = tonumber(ARGV[1]), #ARGV, 2 do
+  local width = tonumber(ARGV[lock + 1])
+  replies[#replies + 1] = findMismatch(KEYS, key, key + width - 1, ARGV[lock]) or 0
+  key = key + width
+end
+return withMarker(guard, { replies })`);
 
 export const DRAIN = script(`
 ${AUTO_MARKER_0}
@@ -715,7 +757,8 @@ ${CLOCK_1}
 ${AUTO_GUARD_2}
 ${GUARD_3}
 ${INSPECT_KEY_5}
-${EXTEND_KEYS_12}
+${FIND_MISMATCH_12}
+${EXTEND_KEYS_13}
 local guard = openGuard(KEYS, ARGV)
 local refusal = checkGuard(guard)
 if refusal then return refusal end
@@ -736,7 +779,7 @@ ${CLOCK_1}
 ${AUTO_GUARD_2}
 ${GUARD_3}
 ${INSPECT_KEY_5}
-${HEAL_KEYS_13}
+${HEAL_KEYS_14}
 local guard = openGuard(KEYS, ARGV)
 local refusal = checkGuard(guard)
 if refusal then return refusal end
@@ -745,24 +788,12 @@ return withMarker(guard, healKeys(guard, KEYS, 1, #KEYS, ARGV[1], ARGV[2]))`);
 export const RAISE_FENCE = script(`
 ${FENCES_4}
 ${INSPECT_KEY_5}
+${FIND_MISMATCH_12}
 local count = (#KEYS - 1) / 2
-local missing = 0
-for index = 1, count do
-  local kind = keyType(KEYS[index])
-  if kind == 'none' then
-    if missing == 0 then missing = index end
-  elseif kind ~= 'string' or not holds(KEYS[index], ARGV[1]) then
-    return { index, describeKey(KEYS[index], kind) }
-  end
-end
-if missing > 0 then return { missing } end
-local high, floor = readHighWater(KEYS[#KEYS])
-if not high then return { 0, 'fence', 0, 'lost', 0 } end
-local fence = tonumber(ARGV[2])
-for index = count + 1, 2 * count do
-  writeCounters(KEYS, index, index, math.max(fence, tonumber(redis.call('GET', KEYS[index]) or 0)))
-end
-writeHighWater(KEYS[#KEYS], math.max(fence, high), floor)
+local mismatch = findMismatch(KEYS, 1, count, ARGV[1])
+if mismatch then return mismatch end
+if not readHighWater(KEYS[#KEYS]) then return { 0, 'fence', 0, 'lost', 0 } end
+raiseFence(KEYS, count + 1, 2 * count, KEYS[#KEYS], tonumber(ARGV[2]))
 return 0`);
 
 export const READ_BOUNDED = script(`
@@ -779,6 +810,49 @@ local refusal = checkGuard(guard)
 if refusal then return refusal end
 local high = string.match(redis.call('GET', KEYS[1]) or '', '^(%d+)|%d+$')
 return withMarker(guard, high and tonumber(high) or -1)`);
+
+export const RECLAIM = script(`
+${AUTO_MARKER_0}
+${CLOCK_1}
+${AUTO_GUARD_2}
+${GUARD_3}
+${INSPECT_KEY_5}
+${FIND_MISMATCH_12}
+${EXTEND_KEYS_13}
+${FENCES_4}
+${QUEUE_8}
+local guard = openGuard(KEYS, ARGV)
+local refusal = checkGuard(guard)
+if refusal then return refusal end
+local highWater = table.remove(KEYS)
+local function isHandedOver(key, waiters)
+  for _, id in ipairs(redis.call('HKEYS', waiters)) do
+    local token, _, life = readWaiter(waiters, id)
+    if token and holds(key, token) then return redis.call('PTTL', key) <= tonumber(life) end
+  end
+  return false
+end
+local function writeKeys(first, width, tokens, ttl)
+  for index = first, first + width - 1 do
+    local key = KEYS[index]
+    if keyType(key) ~= 'none' and not holdsAny(key, tokens) and not isHandedOver(key, KEYS[index + width]) then return false end
+  end
+  for index = first, first + width - 1 do redis.call('SET', KEYS[index], string.match(tokens, '%Z*'), 'PX', ttl) end
+  return true
+end
+local replies, key = {}, 1
+for lock = tonumber(ARGV[1]), #ARGV, 5 do
+  local tokens, width, ttl, fence = ARGV[lock], tonumber(ARGV[lock + 1]), ARGV[lock + 2], tonumber(ARGV[lock + 4])
+  local reply = extendKeys(guard, KEYS, key, key + width - 1, string.match(tokens, '%Z*'), ttl)
+  if reply ~= 0 and ARGV[lock + 3] == '1' then
+    if ARGV[2] == '1' and not guard.graceMs then checkMarker(guard, 'restarted') end
+    if guard.graceMs and select(2, pcall(writeKeys, key, width, tokens, ttl)) == true then reply = 0 end
+  end
+  if reply == 0 and fence > 0 then pcall(raiseFence, KEYS, key + 2 * width, key + 3 * width - 1, highWater, fence) end
+  replies[#replies + 1] = reply
+  key = key + 3 * width
+end
+return withMarker(guard, { replies })`);
 
 export const RELEASE_QUEUED = script(`
 ${CLOCK_1}
@@ -799,7 +873,7 @@ if #KEYS == 1 and redis.pcall('GETRANGE', KEYS[1], '0', '64') == ARGV[1] and red
   return 0
 end
 ${INSPECT_KEY_5}
-${RELEASE_KEYS_14}
+${RELEASE_KEYS_15}
 return releaseKeys(KEYS, 1, #KEYS, ARGV[1])`);
 
 export const RESTORE_FENCE = script(`

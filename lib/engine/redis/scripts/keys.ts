@@ -17,7 +17,7 @@ export const FENCE_KEY = "redlock:{guard}:fence";
 export const MARKER_KEY = "redlock:{guard}:node";
 
 /** Key of the marker of the guard mode auto. It is separate, because the mode full replaces any other value of its own. */
-export const AUTO_MARKER_KEY = "redlock:{guard}:auto";
+export const AUTO_MARKER_KEY = "redlock:{guard}:losses";
 
 /** The keys that the scripts of fair locks take after that of the resource. */
 export function queueKeys(resource: string): readonly Argument[] {

@@ -33,8 +33,6 @@ export class Item {
   readonly askedAt: number;
   /** 0 for a release. */
   readonly ttlMs: number;
-  /** For the marker of the guard mode auto. */
-  readonly longestTtlMs: number;
   /** How long the engine may wait for the vote, which decides its deadline on the server. */
   readonly waitMs: number;
   /** With fencing, the keys of the counters come after those of the resources. */
@@ -50,7 +48,6 @@ export class Item {
     this.sink = sink;
     this.askedAt = verb.isVote ? Math.floor(performance.now()) : 0;
     this.ttlMs = "ttlMs" in asked ? asked.ttlMs : 0;
-    this.longestTtlMs = Math.max(this.ttlMs, ("knownTtlMs" in asked && asked.knownTtlMs) || 0);
     this.waitMs = "waitMs" in asked && typeof asked.waitMs === "number" ? asked.waitMs : 0;
     this.proposal = "proposal" in asked ? asked.proposal : undefined;
     const keys = asked.resources.map(keyArgument);
@@ -85,7 +82,7 @@ export function itemOf(verb: Verb, asked: Request, sink: VoteSink<AnyVote>): Ite
 export function inputOfOne(item: Item, { guard, notAfter }: Admission): VoteInput {
   const { verb, keys, asked, ttlMs } = item;
   if (!verb.isVote) return { keys, args: [asked.token], guard: NO_VOTES };
-  const admission = guard.wordsOfVote(notAfter(item), item.longestTtlMs);
+  const admission = guard.wordsOfVote(notAfter(item), asked.serial);
   return {
     keys: [...keys, ...(verb.isFenced ? [FENCE_KEY] : []), ...admission.keys],
     args: [tokenArgument(asked), ttlMs, ...admission.args, ...wordsOfProposal(item)],
@@ -103,9 +100,9 @@ export function inputOfBatch(items: readonly Item[], { guard, notAfter }: Admiss
     if (run !== undefined && isAlike(run.first, item)) run.tokens.push(tokenArgument(item.asked));
     else runs.push({ first: item, tokens: [tokenArgument(item.asked)] });
   }
-  const deadlines = runs.filter(({ first }) => first.verb.isVote).map(({ first }) => notAfter(first));
-  const ttlMs = Math.max(...runs.map(({ first }) => first.longestTtlMs));
-  const admission = deadlines.length === 0 ? NO_VOTES : guard.wordsOfVote(Math.max(...deadlines), ttlMs);
+  const votes = runs.map(({ first }) => first).filter(({ verb }) => verb.isVote);
+  const [oldest] = votes;
+  const admission = oldest ? guard.wordsOfVote(Math.max(...votes.map(notAfter)), oldest.asked.serial) : NO_VOTES;
   const isFenced = runs.some(({ first }) => first.verb.isFenced);
   if (isFenced) keys.push(FENCE_KEY);
   keys.push(...admission.keys);

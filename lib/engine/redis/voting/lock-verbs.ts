@@ -1,5 +1,6 @@
 import {
   type AcquireRequest,
+  type AutoGuard,
   type ExtendRequest,
   type Fault,
   type FenceReading,
@@ -41,7 +42,7 @@ import {
  */
 export class LockVerbs implements Verbs {
   /** Receives all requests instead, once the server is known to be one member of a Redis Cluster. */
-  cluster: PromisedVerbs<"acquire" | "extend" | "heal" | "release"> | null = null;
+  cluster: (PromisedVerbs<"acquire" | "extend" | "heal" | "release"> & Pick<AutoGuard, "check">) | null = null;
   readonly #setup: VotingSetup;
   readonly #scripts: ScriptVerbs;
   readonly #batcher: Batcher;
@@ -166,8 +167,7 @@ export class LockVerbs implements Verbs {
     const vote =
       (isDone ? verb.done : null) ?? describeOutage(this.#setup, asked, verb.voteOf(judgement, asked), reply);
     const receiver = !isDone && "keepTryingForMs" in asked ? this.#releases.watch(asked, sink) : sink;
-    const isAcquire = verb === VERB.acquire || verb === VERB.acquireFenced;
-    receiver.vote(nodeIndex, isAcquire ? withMarker(vote, marker) : vote, receivedAt - sentAt);
+    receiver.vote(nodeIndex, verb.isVote && verb !== VERB.heal ? withMarker(vote, marker) : vote, receivedAt - sentAt);
   };
 }
 

@@ -3,6 +3,7 @@ import type {
   AcquireVote,
   Fault,
   FenceReading,
+  Marked,
   MarkedVote,
   Marker,
   RaiseFenceRequest,
@@ -29,6 +30,8 @@ import { type CleanUp, releaseResultOf, sendRelease } from "./clean-up";
 
 const NO_COUNTERS_BEHIND_PROXY =
   "has no fence counters: if this proxy shards keys, fencing needs a direct connection to a master";
+
+const GRACE_PERIOD = "it has restarted, and holders may still reclaim their locks";
 
 /** What is needed to send a vote request and to decide whether its reply counts. */
 export interface VotingSetup {
@@ -72,18 +75,20 @@ export function judge({ health }: VotingSetup, reply: Reply, resources: readonly
     // Counters are restored only on the shard of FENCE_KEY.
     return health.isBehindProxy && "lacksFence" in fault ? { ...fault, reason: NO_COUNTERS_BEHIND_PROXY } : fault;
   }
+  if (admission.word === "grace") return { kind: "quarantined", forMs: admission.number, reason: GRACE_PERIOD };
   if (admission.word === "stale") health.clock.time.learn(admission.number, { sentAt, receivedAt: performance.now() });
   const fault = health.guard.learn(admission);
   health.barred();
   return fault;
 }
 
-/** The vote of an acquire as `MarkedVote`. */
-export function withMarker<Vote extends AnyVote>(vote: Vote, marker: Marker | undefined): Vote | MarkedVote {
-  const isVote = vote.kind === "granted" || vote.kind === "refused" || "lacksFence" in vote;
-  if (marker === undefined || !isVote) return vote;
+/** Adds the marker to a vote that says whether the node has the key. */
+export function withMarker<Vote extends AnyVote>(vote: Vote, marker: Marker | undefined): Marked<Vote> | MarkedVote {
+  if (marker === undefined) return vote;
   // Copying is slow, and nearly every vote is this one.
-  return vote === VERB.acquire.done ? { kind: "granted", marker } : Object.assign({ marker }, vote);
+  if (vote === VERB.acquire.done) return { kind: "granted", marker };
+  const isSilent = vote.kind === "timeout" || vote.kind === "unreachable" || vote.kind === "error";
+  return isSilent && !("lacksFence" in vote) ? vote : Object.assign({ marker }, vote);
 }
 
 /** A request of a fair lock. */
@@ -113,13 +118,11 @@ export class ScriptVerbs {
     cleanUp.noteSent(queue.waiter);
     const { guard } = health;
     const sentAt = performance.now();
-    const { reply, marker } = await this.#runGuarded(
+    const { reply, marker } = await runGuarded(
+      this.#setup,
       ACQUIRE_QUEUED,
       (admission) => acquireInput(request, admission),
-      guard.wordsOfVote(
-        guard.notAfter(request.timeLeftMs?.() ?? Math.min(limits.voteMs, ttlMs / 2)),
-        Math.max(ttlMs, request.knownTtlMs ?? 0),
-      ),
+      guard.wordsOfVote(guard.notAfter(request.timeLeftMs?.() ?? Math.min(limits.voteMs, ttlMs / 2)), request.serial),
       () => !request.isCancelled(),
     );
     if (reply.kind === "lost") cleanUp.doubt(queue.waiter, ttlMs);
@@ -183,28 +186,34 @@ export class ScriptVerbs {
     const mayContinue = (): boolean => !isCancelled?.();
     const { reply, marker }: MarkedReply =
       typeof input === "function"
-        ? await this.#runGuarded(script, input, health.guard.words(health.guard.notAfter(limits.voteMs)), mayContinue)
+        ? await runGuarded(
+            this.#setup,
+            script,
+            input,
+            health.guard.words(health.guard.notAfter(limits.voteMs)),
+            mayContinue,
+          )
         : { reply: await runScript(connection.send, script, input, mayContinue) };
     health.denial.note(reply);
     return { judgement: judge(this.#setup, reply, resources, sentAt), marker };
   }
+}
 
-  /** Runs a script again without the marker of the guard mode auto, if the server refuses its keys. */
-  async #runGuarded(
-    script: Script,
-    input: GuardedInput,
-    guard: GuardInput,
-    mayContinue: () => boolean,
-  ): Promise<MarkedReply> {
-    const { connection, health } = this.#setup;
-    const reply = await runScript(connection.send, script, input(guard), mayContinue);
-    if (reply.kind !== "error" || !mayBeAboutMarker(reply, guard) || !mayContinue()) {
-      return health.guard.auto?.read(reply, guard, performance.now()) ?? { reply };
-    }
-    const second = await runScript(connection.send, script, input(unguardedInput(Number(guard.args[0]))), mayContinue);
-    if (second.kind === "answer") health.guard.auto?.noteRefusal(reply.reason);
-    return { reply: second };
+/** Runs a script again without the marker of the guard mode auto, if the server refuses its keys. */
+export async function runGuarded(
+  { connection, health }: VotingSetup,
+  script: Script,
+  input: GuardedInput,
+  guard: GuardInput,
+  mayContinue: () => boolean,
+): Promise<MarkedReply> {
+  const reply = await runScript(connection.send, script, input(guard), mayContinue);
+  if (reply.kind !== "error" || !mayBeAboutMarker(reply, guard) || !mayContinue()) {
+    return health.guard.auto?.read(reply, guard, performance.now()) ?? { reply };
   }
+  const second = await runScript(connection.send, script, input(unguardedInput(Number(guard.args[0]))), mayContinue);
+  if (second.kind === "answer") health.guard.auto?.noteRefusal(reply.reason);
+  return { reply: second };
 }
 
 /** The whole input of a script, from the guard's part of it. */

@@ -34,6 +34,7 @@ end
 -- The resources are keys[first..last], and their counters follow them. A single key is set without reading it first.
 local function acquireFencedKeys(guard, keys, first, last, token, ttl, water, proposed, limit)
   local isSingle, firstCounter, lastCounter = first == last, last + 1, 2 * last - first + 1
+  if guard.graceMs then return findHolder(guard, keys, first, last) or graceReply(guard) end
   loadHighWater(water)
   local holder = not isSingle and findHolder(guard, keys, first, last)
   if holder then return holder end

@@ -8,7 +8,7 @@
 --- @include "set-if-free"
 
 local function acquireKeys(guard, keys, first, last, token, ttl)
-  if first == last then
+  if first == last and not guard.graceMs then
     recordTtl(guard, tonumber(ttl))
     if setIfFree(keys[first], token, ttl) then return 0 end
   end
@@ -19,6 +19,7 @@ local function acquireKeys(guard, keys, first, last, token, ttl)
       return { index - first + 1, describeKey(keys[index], kind) }
     end
   end
+  if guard.graceMs then return graceReply(guard) end
   recordTtl(guard, tonumber(ttl))
   for index = first, last do redis.call('SET', keys[index], token, 'PX', ttl, 'NX') end
   return 0

@@ -2,18 +2,21 @@
   The guard mode auto: compares the marker with the server, and records a loss, in the same atomic step as the vote.
 
   Input:
-    last two keys  the marker, and that of the mode full, which only shows whether the node is drained
+    last two keys  the marker, and that of the mode full, which shows whether the node is in use or drained
     ARGV[4]        auto: there is nothing to check if the marker has the version ARGV[5]; recheck: there may be
     ARGV[5]        version of the marker that the client knows, or empty
     ARGV[6]        what the client knows of the server, separated by "|":
-                     flags        r: always read the run ID; e: always read the evictions; x: scripts may not run INFO;
-                                  n: no vote has reported the next three fields yet
-                     runId, evicted, formerId  as in the marker
-                     formerRunId  a run ID that the client saw at this address earlier, or empty
-                     agoMs        how long ago that server was replaced, at least
-                     nonce        random, for the marker's ID
-                     ttl          longest TTL of this call, or in any node's marker, ms
-                     now          the client's time if it could not read the server's, or empty
+                     flags         r, p, e: always read the run ID, the former ID, the evictions;
+                                   x: scripts may not run INFO; n: no vote has reported the next three fields yet;
+                                   y: the server has just started, as far as the process knows
+                     runId, formerId, evicted  as in the marker
+                     earlierRunId  a run ID that the client saw at this address earlier, or empty
+                     earlierId     without a run ID: the marker's ID before the client reconnected, or empty
+                     agoMs         how long ago that server was replaced, at least
+                     process       random, for the ID that the markers of one vote share
+                     nonce         random, for any other ID
+                     now           the client's time, in case the server's cannot be read; or empty
+    ARGV[7]        serial number of the vote in its process
 
   Reply, if the marker has another version or something failed:
     { -2, marker or '', now, error or '', 1 if INFO failed, the script's own reply }
@@ -22,12 +25,13 @@
 --- @include "clock"
 
 -- Updates the marker's facts about the server. Returns whether it did, and the cause of a loss, if they show one.
-local function updateFacts(guard, marker, flags, claimed)
-  local function has(flag) return string.find(flags, flag, 1, true) end
+local function updateFacts(guard, marker, claimed, has)
   local isChanged, cause = false, nil
   local function update(name, section, label, isAlwaysRead, causeOfChange)
     local stored, value = marker[name], nil
-    if not isAlwaysRead and (claimed[name] == '' or claimed[name] == stored) then return end
+    -- A master forgets its former ID some time after its last replica has left.
+    local function isNews(text) return text ~= '' and text ~= stored and (text ~= '00000000' or stored == '') end
+    if not isAlwaysRead and not isNews(claimed[name]) then return end
     -- On a direct connection, the client's reading is enough to fill an empty field.
     local isKnown = stored == '' and not isAlwaysRead and not has('r')
     local info = not isKnown and not has('x') and not guard.lacksInfo and redis.pcall('INFO', section)
@@ -36,19 +40,19 @@ local function updateFacts(guard, marker, flags, claimed)
     if type(info) == 'table' then guard.lacksInfo = true end
     -- A client's word counts only once. Two clients with different readings would otherwise cause losses without end.
     if not value and (has('n') or stored == '') then value = claimed[name] end
-    if not value or value == '' or value == stored then return end
+    if not value or not isNews(value) then return end
     marker[name], isChanged = value, true
-    if name == 'evicted' and stored ~= '' and tonumber(value) < tonumber(stored) then causeOfChange = 'reset' end
-    -- A master forgets its former ID some time after its last replica has left.
-    if stored ~= '' and not (name == 'formerId' and value == '00000000') then cause = cause or causeOfChange end
+    if stored ~= '' then cause = cause or causeOfChange end
   end
   update('runId', 'server', 'run_id:', has('r'), 'restarted')
+  -- A promoted replica has a new former ID too, which must not count as a second restart later.
+  update('formerId', 'replication', 'master_replid2:', has('p') or cause, 'replica')
   update('evicted', 'stats', 'evicted_keys:', has('e'), 'evicted')
-  update('formerId', 'replication', 'master_replid2:', false, 'replica')
   return isChanged, cause
 end
 
-local function checkMarker(guard)
+-- Sets `guard.graceMs` in the grace period. With `cause`, records that loss in any case.
+local function checkMarker(guard, cause)
   local text = redis.pcall('GET', guard.autoKey) or ''
   if type(text) == 'table' then
     guard.report = { -2, '', 0, text.err, 0 }
@@ -56,32 +60,43 @@ local function checkMarker(guard)
   end
   local version = guard.args[5]
   local isKnown = version ~= '' and string.sub(text, 1, #version) == version
-  if isKnown and guard.mode == 'auto' then return end
+  if isKnown and guard.mode == 'auto' and not cause then return end
 
-  local claimed, flags, formerRunId, agoMs, nonce, ttl, clientNow = {}, nil, nil, nil, nil, nil, nil
-  flags, claimed.runId, claimed.evicted, claimed.formerId, formerRunId, agoMs, nonce, ttl, clientNow =
-    string.match(guard.args[6], '^(%a*)|(%w*)|(%w*)|(%w*)|(%w*)|(%d+)|(%w+)|(%d+)|(%d*)$')
-  ttl = tonumber(ttl)
-  local stored = parseMarker(text)
-  local marker = stored or parseMarker('0|0|missing|0|0|0|' .. LONGEST_TTL_MIN .. '||||0|')
-  local isChanged, cause = updateFacts(guard, marker, flags, claimed)
-  if not stored then cause = 'missing' end
-  -- Also when a process that did not see the restart has already replaced the marker, and taken it for a first use.
-  local isEmptied = (cause or marker.cause) == 'missing' and formerRunId ~= '' and marker.runId ~= '' and formerRunId ~= marker.runId
-  if ttl > tonumber(marker.longestTtl) then marker.longestTtl, isChanged = ttl, true end
-  if isKnown and not (isChanged or isEmptied or guard.lacksInfo) then return end
-
+  local claimed, flags, earlierRunId, earlierId, agoMs, process, nonce, clientNow = {}, nil, nil, nil, nil, nil, nil, nil
+  flags, claimed.runId, claimed.formerId, claimed.evicted, earlierRunId, earlierId, agoMs, process, nonce, clientNow =
+    string.match(guard.args[6], '^(%a*)|(%w*)|(%w*)|(%w*)|(%w*)|(%w*)|(%d+)|(%w+)|(%w+)|(%d*)$')
+  local function has(flag) return string.find(flags, flag, 1, true) end
   local now = guard.now > 0 and guard.now or clockMs(true)
-  local isOwnClock = now > 0
-  if not isOwnClock then now = tonumber(clientNow) or guard.deadline end
-  if cause then marker.lostAt, marker.cause, marker.hasFences = now, cause, '0' end
-  if cause == 'restarted' or isEmptied then marker.restartedAt = marker.lostAt end
-  if isEmptied then marker.cause, marker.emptiedAt = 'emptied', math.min(math.max(1, now - agoMs), marker.lostAt) end
-  if cause or isEmptied then marker.id, marker.admission, isChanged = nonce .. now % 1000000, '', true end
-  -- The clock was set back.
-  for _, name in ipairs({ 'lostAt', 'restartedAt', 'emptiedAt' }) do
-    if isOwnClock and tonumber(marker[name]) > now then marker[name], isChanged = now, true end
+  if now == 0 then now = tonumber(clientNow) or guard.deadline end
+  local stored = parseMarker(text)
+  local marker = stored or parseMarker('0|0|missing|0|0|0|0|0||||0')
+  local isChanged, found = updateFacts(guard, marker, claimed, has)
+  local sawRestart = earlierRunId ~= '' and marker.runId ~= '' and earlierRunId ~= marker.runId
+    or earlierId ~= '' and earlierId ~= marker.id
+  local hasEvicted = marker.evicted ~= '' and marker.evicted ~= '0'
+  cause = cause or found
+  if not stored then
+    local hasStarted = sawRestart or has('y') or claimed.runId == '' or claimed.runId ~= marker.runId
+    cause, marker.createdAt = hasStarted and 'started' or hasEvicted and 'evicted' or 'missing', now
   end
+  if cause then
+    marker[cause == 'missing' and 'flushedAt' or cause == 'evicted' and 'evictedAt' or 'restartedAt'] = now
+    if cause == 'restarted' or cause == 'replica' then marker.createdAt = 0 end
+    local isShared = not stored and not hasEvicted and not guard.isInFullUse
+    marker.id, marker.cause, marker.hasFences, isChanged = (isShared and process or nonce) .. guard.args[7], cause, '0', true
+  end
+  -- Also when a process that did not see the restart has already replaced the marker, and taken the node for new.
+  if sawRestart and tonumber(marker.createdAt) > 0 then
+    marker.emptiedAt = math.min(math.max(1, now - agoMs), tonumber(marker.createdAt))
+    marker.id, marker.cause, marker.createdAt, isChanged = nonce .. guard.args[7], 'emptied', 0, true
+  end
+  -- The clock was set back.
+  for _, name in ipairs({ 'restartedAt', 'flushedAt', 'evictedAt', 'emptiedAt', 'createdAt' }) do
+    if tonumber(marker[name]) > now then marker[name], isChanged = now, true end
+  end
+  local graceMs = marker.restartedAt + GRACE_PERIOD_MS - now
+  guard.graceMs = graceMs > 0 and graceMs or nil
+  if isKnown and not (isChanged or guard.lacksInfo) then return end
   local failure = nil
   if isChanged then text, failure = writeMarker(guard.autoKey, marker) end
   guard.report = { -2, text, now, failure or '', guard.lacksInfo and 1 or 0 }

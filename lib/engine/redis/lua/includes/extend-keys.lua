@@ -4,26 +4,14 @@
   refused the TTL is set as given, so the client must ask for no less than the validity it relies on.
 ]]
 --- @include "guard"
---- @include "inspect-key"
-
-local function holdsAny(key, tokens)
-  for token in string.gmatch(tokens, '%Z+') do
-    if holds(key, token) then return true end
-  end
-  return false
-end
+--- @include "find-mismatch"
 
 local function extendKeys(guard, keys, first, last, tokens, ttl)
-  local token, missing = string.match(tokens, '%Z*'), 0
-  for index = first, last do
-    local kind = keyType(keys[index])
-    if kind == 'none' then
-      if missing == 0 then missing = index - first + 1 end
-    elseif kind ~= 'string' or not holdsAny(keys[index], tokens) then
-      return { index - first + 1, describeKey(keys[index], kind) }
-    end
-  end
-  if missing > 0 then return { missing } end
+  local token = string.match(tokens, '%Z*')
+  -- A takeover must not get a key before the holder that has already taken it over can reclaim it.
+  if token ~= tokens and guard.graceMs then return graceReply(guard) end
+  local mismatch = findMismatch(keys, first, last, tokens)
+  if mismatch then return mismatch end
   recordTtl(guard, tonumber(ttl))
   for index = first, last do
     local left = tonumber(redis.pcall('PTTL', keys[index])) or -1

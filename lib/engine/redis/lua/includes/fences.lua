@@ -45,3 +45,12 @@ local function writeCounters(keys, first, last, fence)
   local text = string.format('%.0f', fence)
   for index = first, last do redis.call('SET', keys[index], text, 'PX', RETENTION_MS) end
 end
+
+-- Raises the counters keys[first..last] to `fence`, and the high-water mark if there is one.
+local function raiseFence(keys, first, last, highWater, fence)
+  for index = first, last do
+    writeCounters(keys, index, index, math.max(fence, tonumber(redis.call('GET', keys[index]) or 0)))
+  end
+  local high, floor = readHighWater(highWater)
+  if high then writeHighWater(highWater, math.max(fence, high), floor) end
+end

@@ -27,6 +27,7 @@
   Reply:
     { 0, 'stale', now, '', 0 }                         the deadline has passed
     { 0, 'quarantined', ms left, cause, longest TTL }  the node may have lost votes
+    { 0, 'grace', ms left, '', 0 }                     mode auto: the key is free, but only a reclaim may write it
     { 0, 'drained', 0, '', longest TTL }               an operator drained the node
     { 0, 'unverified', 0, '', longest TTL }            restarted, and durability has not been read again
     { 0, 'config', 0, membership, longest TTL }        the client has another list of nodes
@@ -53,6 +54,8 @@ end
 local function quarantineMs(ttl) return math.ceil(ttl * 1.01) + 2 end
 
 local function guardReply(guard, status, number, text) return { 0, status, number, text, guard.longestTtl or 0 } end
+
+local function graceReply(guard) return guardReply(guard, 'grace', guard.graceMs, '') end
 
 -- The key `name` with the same prefix as the marker.
 local function guardKey(guard, name) return string.sub(guard.key, 1, -5) .. name end
@@ -82,6 +85,7 @@ local function checkGuard(guard, cannotGrant)
   if guard.autoKey then
     local full = redis.pcall('GET', guard.fullKey)
     if type(full) == 'string' and string.sub(full, -6) == '|drain' then return guardReply(guard, 'drained', 0, '') end
+    guard.isInFullUse = type(full) == 'string'
     checkMarker(guard)
   end
   if not guard.key then return nil end

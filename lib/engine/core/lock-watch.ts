@@ -1,0 +1,269 @@
+// The holder's side of the guard mode `auto`: checks the keys of held locks once a second, reclaims them in the grace
+// period after a restart, and ends a lock that fewer than a quorum last confirmed.
+
+import type { Engine } from "./engine";
+import { describeBallots, LockLostError } from "./errors";
+import { coveringTtlMs, healOne } from "./extension";
+import { GRACE_PERIOD_MS, withoutMarker } from "./grant";
+import type { Holding } from "./lock";
+import { nextSerial, TIMEOUT } from "./poll";
+import type { AutoGuard, CheckedLock, KeyAnswer, Marker } from "./ports";
+import { waitAtMost } from "./timeouts";
+
+/** A node is checked at every second tick, or at each while its checks fail. */
+const TICK_MS = 500;
+
+/** A lock that was held for less than this is checked only after a reconnect. */
+const FIRST_CHECK_AFTER_MS = 1000;
+
+/** The keys that one check covers, unless the node had a loss. */
+export const KEYS_PER_CHECK = 1000;
+
+/** After a longer pause, an operator may have ended a lock without this process seeing it. */
+const PAUSE_MS_MAX = 3000;
+
+/** How long a missing key waits for slower nodes, which may have it without having confirmed that yet. */
+const STRAGGLERS_WITHIN_MS = 250;
+
+/** A node's last answer about the keys of one lock. */
+interface KeyState {
+  readonly answer: KeyAnswer | { readonly kind: "pending" };
+  /** The marker that came with the answer. */
+  readonly marker: Marker | undefined;
+  /** When the check with this answer began, monotonic. Left out for the vote of the acquire. */
+  readonly checkedAt?: number;
+  /** The keys went without a loss, so somebody deleted or replaced them. */
+  readonly isDeleted?: boolean;
+  /** A restart has taken the keys, and they can be reclaimed until this time, monotonic. */
+  readonly reclaimUntil?: number;
+}
+
+/** What the watch knows about one lock. */
+interface Watched {
+  readonly holding: Holding;
+  /** By node. */
+  readonly keys: KeyState[];
+}
+
+/** One node's part in the watch. */
+interface NodeWatch {
+  readonly index: number;
+  /** Where the next check continues in the list of locks. */
+  cursor: number;
+  lossId: string | undefined;
+  /** Its next check covers every lock, and does not wait for its turn. */
+  isUrgent: boolean;
+}
+
+/**
+ * Watches the locks of one list of nodes. It runs only while there are locks: other engines may share the nodes, which
+ * must not keep this one alive.
+ */
+export class LockWatch {
+  readonly #watched = new WeakMap<Holding, Watched>();
+  #nodes: readonly NodeWatch[] = [];
+  #isRunning = false;
+  #tickedAt = 0;
+  /** When the process last continued after a long pause, monotonic. */
+  #resumedAt = Number.NEGATIVE_INFINITY;
+
+  /** To be called for each new lock. */
+  start(engine: Engine): void {
+    if (this.#isRunning) return;
+    this.#isRunning = true;
+    const { clock, lines, lockNodes } = engine;
+    if (lockNodes.every(({ autoGuard }) => autoGuard === undefined)) return;
+    this.#nodes = lockNodes.map((_, index) => ({ index, cursor: 0, lossId: undefined, isUrgent: false }));
+    const stops = lockNodes.map(({ autoGuard }) =>
+      autoGuard?.onReconnect(() => void this.check(engine, listHeld(engine))),
+    );
+    // A test can advance a manual clock by days. The nodes of the test double report each loss instead.
+    if (clock.isManual) return;
+    const tick = (count: number): void => {
+      this.#notePause(engine);
+      const held = listHeld(engine);
+      this.#isRunning = !lines.isClosed && held.length > 0;
+      if (this.#isRunning) clock.schedule(TICK_MS, () => tick(count + 1));
+      else for (const stop of stops) stop?.();
+      const since = clock.now() - FIRST_CHECK_AFTER_MS;
+      const older = held.filter(({ grantedAt }) => grantedAt <= since);
+      void this.#checkNodes(engine, (node) => {
+        if (node.isUrgent) return [held, []];
+        return count % 2 === 0 ? takeTurn(node, older) : [[], []];
+      });
+    };
+    this.#tickedAt = clock.now();
+    clock.schedule(TICK_MS, () => tick(1));
+  }
+
+  /** Checks these locks on every node now. Resolves when the nodes have answered, or the slow ones had their time. */
+  check(engine: Engine, holdings: readonly Holding[]): Promise<void> {
+    return this.#checkNodes(engine, () => [holdings, []]);
+  }
+
+  /** @param choose the locks to check on a node, and those to add if it had a loss */
+  async #checkNodes(engine: Engine, choose: (node: NodeWatch) => Turn): Promise<void> {
+    const round: Round = {
+      checked: new Set(),
+      restarted: new Set(),
+      startedAt: engine.clock.now(),
+      serial: nextSerial(),
+    };
+    const checks = this.#nodes.flatMap((node) => {
+      const guard = engine.lockNodes[node.index]?.autoGuard;
+      const turn = choose(node);
+      return guard === undefined || turn[0].length === 0 ? [] : this.#checkNode(guard, node, turn, round);
+    });
+    if (checks.length === 0 || engine.lines.isClosed) return;
+    await waitAtMost(engine.clock, STRAGGLERS_WITHIN_MS, Promise.all(checks));
+    judge(round);
+    for (const late of checks) void late.then(() => judge(round));
+  }
+
+  async #checkNode(guard: AutoGuard, node: NodeWatch, [holdings, others]: Turn, round: Round): Promise<void> {
+    const { index } = node;
+    const checkedAt = round.startedAt;
+    const locks = holdings.map((holding) => this.#find(holding));
+    // Until the answer is in, so that a silent node is tried at each tick.
+    node.isUrgent = true;
+    const readings = await guard.check(
+      holdings.map(({ resources, token }) => ({ resources, token })),
+      round.serial,
+    );
+    const reclaims: Watched[] = [];
+    let isComplete = true;
+    for (const [position, lock] of locks.entries()) {
+      const [answer, before] = [readings[position], lock.keys[index]];
+      round.checked.add(lock);
+      if (!isKeyAnswer(answer) || before === undefined) isComplete = false;
+      else if (!hasRestarted(lock.holding, before.marker, answer.marker)) record(lock, index, answer, checkedAt);
+      else {
+        round.restarted.add(lock);
+        if (before.answer.kind !== "extended") lock.keys[index] = { answer, marker: answer.marker, checkedAt };
+        else {
+          const reclaimUntil = Math.max(answer.marker?.restartedAt ?? 0, checkedAt) + GRACE_PERIOD_MS;
+          if (answer.kind !== "extended") lock.keys[index] = { reclaimUntil, ...before };
+          reclaims.push(lock);
+        }
+      }
+    }
+    const valid = reclaims.filter(({ holding }) => holding.remaining() > 0);
+    const results = valid.length === 0 ? [] : await guard.check(valid.map((lock) => this.#toReclaim(lock)));
+    for (const [position, lock] of valid.entries()) {
+      const answer = results[position];
+      if (isKeyAnswer(answer)) lock.keys[index] = { answer, marker: answer.marker, checkedAt };
+      else isComplete = false;
+    }
+    node.isUrgent = !isComplete;
+    const hasLoss = node.lossId !== guard.marker?.id;
+    node.lossId = guard.marker?.id;
+    if (hasLoss && others.length > 0) await this.#checkNode(guard, node, [others, []], round);
+  }
+
+  /** Keys that are still there get their TTL back in any case, since a snapshot may lack the last extension. */
+  #toReclaim({ holding, keys }: Watched): CheckedLock {
+    const { engine, resources, token, settings, fence, replaced } = holding;
+    this.#notePause(engine);
+    const mayWrite = holding.confirmedAt >= this.#resumedAt && !keys.some(({ isDeleted }) => isDeleted);
+    const ttlMs = coveringTtlMs(engine, { holding, ttlMs: 1, settings });
+    return { resources, token, reclaim: { ttlMs, mayWrite, fence, replaced } };
+  }
+
+  #notePause({ clock }: Engine): void {
+    const now = clock.now();
+    if (now - this.#tickedAt > PAUSE_MS_MAX && !clock.isManual) this.#resumedAt = now;
+    this.#tickedAt = now;
+  }
+
+  /** Most locks end before their first check, so their state is derived from the votes only now. */
+  #find(holding: Holding): Watched {
+    const watched = this.#watched.getOrInsertComputed(holding, () => ({ holding, keys: [] }));
+    for (const [index, vote] of holding.votes.entries()) {
+      if ((watched.keys[index]?.answer.kind ?? "pending") !== "pending") continue;
+      const answer = { kind: vote.kind === "granted" ? "extended" : "pending" } as const;
+      watched.keys[index] = { answer, marker: "marker" in vote ? vote.marker : undefined };
+    }
+    return watched;
+  }
+}
+
+/** The locks whose turn it is, and the others. */
+type Turn = readonly [readonly Holding[], readonly Holding[]];
+
+/** One check of some locks on the nodes. */
+interface Round {
+  readonly startedAt: number;
+  readonly serial: number;
+  readonly checked: Set<Watched>;
+  /** The locks for which this round has found a restart. */
+  readonly restarted: Set<Watched>;
+}
+
+function listHeld(engine: Engine): readonly Holding[] {
+  return engine.cancellations.held().filter((each) => each.engine === engine && each.remaining() > 0);
+}
+
+function takeTurn(node: NodeWatch, holdings: readonly Holding[]): Turn {
+  const start = node.cursor < holdings.length ? node.cursor : 0;
+  const ordered = [...holdings.slice(start), ...holdings.slice(0, start)];
+  let keys = 0;
+  const end = ordered.findIndex(({ resources }, index) => {
+    keys += resources.length;
+    return index > 0 && keys > KEYS_PER_CHECK;
+  });
+  if (end < 0) return [ordered, []];
+  node.cursor = (start + end) % holdings.length;
+  return [ordered.slice(0, end), ordered.slice(end)];
+}
+
+function isKeyAnswer<Vote extends { readonly kind: string }>(vote?: Vote): vote is Vote & KeyAnswer {
+  return vote?.kind === "extended" || vote?.kind === "missing" || vote?.kind === "refused";
+}
+
+/** @param before undefined if the node has not answered about this lock yet */
+function hasRestarted({ startedAt }: Holding, before: Marker | undefined, now: Marker | undefined): boolean {
+  if (now === undefined) return false;
+  return before === undefined ? now.restartedAt > startedAt : before.run !== now.run;
+}
+
+/** Stores an answer from the same run of the server as the one before. */
+function record({ keys }: Watched, index: number, answer: KeyAnswer, checkedAt: number): void {
+  const before = keys[index];
+  const isReplaced = answer.kind === "refused" || before?.marker?.id === answer.marker?.id;
+  const wasDeleted = before?.isDeleted === true || (before?.answer.kind === "extended" && isReplaced);
+  keys[index] = { answer, marker: answer.marker, checkedAt, isDeleted: answer.kind !== "extended" && wasDeleted };
+}
+
+/** Ends each lock of the round that fewer than a quorum last confirmed, and heals the others after a restart. */
+function judge({ checked, restarted, startedAt }: Round): void {
+  for (const lock of checked) {
+    const { holding, keys } = lock;
+    const { clock, nodes, quorum } = holding.engine;
+    if (holding.remaining() === 0) continue;
+    const confirmed = keys.filter(
+      ({ answer, reclaimUntil = Number.POSITIVE_INFINITY }) => answer.kind === "extended" && clock.now() < reclaimUntil,
+    );
+    if (confirmed.length < quorum) {
+      holding.lose(toLossError(lock));
+      continue;
+    }
+    const fresh = confirmed.filter(({ checkedAt = Number.NEGATIVE_INFINITY }) => checkedAt >= startedAt);
+    if (fresh.length < quorum) continue;
+    holding.confirmedAt = Math.max(holding.confirmedAt, startedAt);
+    if (!restarted.delete(lock)) continue;
+    const plan = { isCancelled: () => holding.cancellation.isCancelled, remainingMs: () => holding.remaining() };
+    for (const [index, node] of nodes.entries()) {
+      if (keys[index]?.answer.kind === "missing" && !keys[index].isDeleted) void healOne(node, holding, plan);
+    }
+  }
+}
+
+function toLossError({ holding: { engine, resources }, keys }: Watched): LockLostError {
+  const ballots = engine.nodes.map(({ id }, index) => {
+    const { answer, reclaimUntil } = keys[index] as KeyState;
+    const isUnknown = answer.kind === "pending" || reclaimUntil !== undefined;
+    return { node: id, vote: isUnknown ? TIMEOUT : withoutMarker(answer), roundTripMs: null };
+  });
+  const outcome = { kind: "lost", ballots, settled: () => Promise.resolve(ballots) } as const;
+  return new LockLostError(`lost ${resources.join(", ")} (${describeBallots(ballots)})`, outcome);
+}
