@@ -4,9 +4,9 @@ import { listFields } from "./released";
 import { listExpected } from "./released-changes";
 
 /** These run directly on every route, as do the calls with settings of their own. */
-const ONLY_DIRECT = /^(run|backup|restore) |--emergency|--nodes/;
+const ONLY_DIRECT = /^(run|backup|restore|nodes-moved)\b|--emergency|--nodes/;
 /** These fields say that nobody watched the lock or read the keys, which a running console did. */
-const UNOBSERVED = /\/isAgeLowerBound$|\/warnings\/\*|^nodes .* \/gaps\/\*$/;
+const UNOBSERVED = /\/(isAgeLowerBound|watchedSince|isRisingPending)$|\/warnings\/\*|^nodes .* \/gaps\/\*$/;
 
 /** Replays the recorded calls in order. `$TOKEN` is the last lock token printed, `$HOLDER` the last holder. */
 export async function replayCommands(route: Route): Promise<void> {

@@ -3,8 +3,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { gunzipSync } from "node:zlib";
 
-/** The commit of version 0.13, the only release whose interfaces are recorded. */
-export const LAST_RELEASE = "1ebf50ff";
+/** The commit of version 0.14, the only release whose interfaces are recorded. */
+export const LAST_RELEASE = "31f1b99c";
 
 /** Recordings are never changed to fit the code. */
 export function readRecording<T>(release: string, name: string): T {

@@ -31,6 +31,7 @@ const SAMPLES = [
   "74fd6c20",
   "82f954ae",
   "1ebf50ff",
+  "31f1b99c",
 ].flatMap((release) => ["sqlite", "postgres"].map((kind) => [release, kind]));
 
 /** PostgreSQL returns holds that were stored at the same time in any order. */

@@ -1,4 +1,4 @@
-import { mkdirSync, writeFileSync } from "node:fs";
+import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { getConsoleHandle } from "@/lib/server/http/console-handle";
@@ -25,12 +25,30 @@ async function visit(REDLOCK_DATA_DIR: string, settings: object, rule?: object) 
   return records;
 }
 
-test("the data of 0.13 opens, is refused to other nodes, and follows nodes that have moved", async () => {
-  const folder = join(cli.folder, "old");
+/** @returns a data folder with the database and the admin's password of a release's sample */
+function unpackSample(release: string): string {
+  const folder = join(cli.folder, release);
   mkdirSync(folder);
-  const { files } = readRecording<{ files: Record<string, string> }>("1ebf50ff", "sqlite-console");
+  const { files } = readRecording<{ files: Record<string, string> }>(release, "sqlite-console");
   for (const [name, base64] of Object.entries(files))
-    if (name.startsWith("console.db")) writeFileSync(join(folder, name), Buffer.from(base64, "base64"));
+    if (/^(console\.db|admin-password)/.test(name)) writeFileSync(join(folder, name), Buffer.from(base64, "base64"));
+  return folder;
+}
+
+test("the data of 0.14 is refused to other nodes, and its admin logs in once the nodes have moved", async () => {
+  const REDLOCK_DATA_DIR = unpackSample("31f1b99c");
+  const password = readFileSync(join(REDLOCK_DATA_DIR, "admin-password"), "utf8").trim();
+  // The sample's nodes have database 0, and one of them may have had this port.
+  const REDLOCK_NODES = `${cli.servers[0]?.url}/1`;
+  await expect(visit(REDLOCK_DATA_DIR, { REDLOCK_NODES })).rejects.toThrow("other nodes");
+  expect(await cli.run(["nodes-moved", "--data-dir", REDLOCK_DATA_DIR])).toMatchObject({ code: 0 });
+  expect(await visit(REDLOCK_DATA_DIR, { REDLOCK_NODES })).toMatchObject({ rules: [{ pattern: "cache:*" }] });
+  await startConsoleForTest((env) => Object.assign(env, { HOST: "0.0.0.0", REDLOCK_DATA_DIR, REDLOCK_NODES }));
+  expect((await callApi("session", { method: "POST", body: { name: "admin", password } })).status).toBe(200);
+});
+
+test("the data of 0.13 opens, is refused to other nodes, and follows nodes that have moved", async () => {
+  const folder = unpackSample("1ebf50ff");
   const [staging, production] = cli.servers.map(({ port }) => `127.0.0.1:${port}`);
   const shop = { REDLOCK_CLUSTERS: JSON.stringify([{ id: "shop", nodes: [`redis://${production}`] }]) };
 
