@@ -16,6 +16,7 @@ const state = vi.hoisted(() => ({
 }));
 
 vi.mock("@/lib/engine/redis/option-warning", () => ({
+  printWarning: () => {},
   warnOfOption: (id: string, message: string) => state.warnings.set(id, message),
 }));
 

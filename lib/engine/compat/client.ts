@@ -149,10 +149,13 @@ export class CompatClient extends EventEmitter {
     this.#current = { ...engine.settings, ...settings };
     this.#clock = clock;
     this.#wallClock = wallClock;
-    // The engine emits each warning once, so subscribe only when the application listens.
+    // Subscribe only while the application listens, since the engine prints the warnings that have no listener.
     const forward = (warning: unknown): void => void this.emit("warning", warning);
     this.on("newListener", (event) => {
       if (event === "warning") this.#engine.off("warning", forward).on("warning", forward);
+    });
+    this.on("removeListener", () => {
+      if (this.listenerCount("warning") === 0) this.#engine.off("warning", forward);
     });
   }
 

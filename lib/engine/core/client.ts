@@ -113,8 +113,9 @@ export class RedlockClient extends RedlockEngine {
     const reported = new Set<string>();
     group.onWarning?.((warning) => {
       const id = `${warning.code} ${warning.node}`;
-      if (reported.has(id) || !this.events.has("warning")) return;
-      reported.add(id);
+      if (reported.has(id)) return;
+      // Otherwise a later listener still gets the warning.
+      if (this.events.has("warning")) reported.add(id);
       this.events.emit("warning", warning);
     });
   }

@@ -40,7 +40,10 @@ export interface RedlockEvents {
    * `intent: "expire"`.
    */
   lost: { readonly resources: readonly string[]; readonly error: LockLostError };
-  /** A risk that does not prevent locking was found. A warning about a node is emitted once per node and code. */
+  /**
+   * A risk that does not prevent locking was found. A warning about a node is emitted once per node and code. Without a
+   * listener, it becomes a process warning.
+   */
   warning: RedlockWarning;
   /** A node's votes do not count, for example because it is unreachable. Without a listener, nothing is thrown. */
   error: Error;
@@ -59,6 +62,8 @@ interface Entry {
  * lock operations.
  */
 export class Events {
+  /** Receives each `warning` that has no listener. */
+  onUnheardWarning: ((warning: RedlockWarning) => void) | undefined;
   /** Lists are never empty, and are replaced instead of modified, so that listeners can be changed during `emit`. */
   readonly #entries = new Map<EventName, readonly Entry[]>();
 
@@ -84,6 +89,7 @@ export class Events {
 
   emit<Name extends EventName>(name: Name, event: RedlockEvents[Name]): void {
     const entries = this.#entries.get(name);
+    if (entries === undefined && name === "warning") this.onUnheardWarning?.(event as RedlockWarning);
     if (entries === undefined) return;
     this.#keep(name, ({ isOnce }) => !isOnce);
     for (const { listener } of entries) {

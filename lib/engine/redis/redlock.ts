@@ -5,7 +5,7 @@ import { DatabaseNodes } from "./database-nodes";
 import type { GivenClient, IoredisClient } from "./given-clients";
 import { isFullMode } from "./guard/guard";
 import { EngineIdentity } from "./identity/engine-identity";
-import { warnOfOption } from "./option-warning";
+import { printWarning, warnOfOption } from "./option-warning";
 import type { RedlockSettings } from "./settings";
 import { systemClock, systemRandom } from "./system";
 
@@ -76,6 +76,7 @@ export class Redlock extends RedlockClient {
       void nodes.disconnect();
       throw error;
     }
+    this.events.onUnheardWarning = printWarning;
     this.clients = nodes.current.clients;
   }
 }
