@@ -4,8 +4,9 @@ import {
   type Clock,
   type Counted,
   checkOptions,
-  describeQuarantine,
+  describeOutage,
   type Lock as EngineLock,
+  type ExtendOutcome,
   type LockKey,
   type NodeStatus,
   type RedlockClient,
@@ -162,7 +163,7 @@ export class CompatClient extends EventEmitter {
   /**
    * Locks all `resources` for `duration` milliseconds, which must be an integer.
    *
-   * @throws ExecutionError if no attempt acquired the lock
+   * @throws ExecutionError if no attempt acquired the lock. It has a `cause` unless another process holds the lock.
    */
   async acquire(resources: string[], duration: number, settings?: AcquireSettings): Promise<Lock> {
     checkDuration(duration);
@@ -183,7 +184,7 @@ export class CompatClient extends EventEmitter {
       if (willWait) endWait ??= await this.#engine.beginRetries(keys, options);
       return attempt;
     }).finally(() => endWait?.());
-    if (outcome.kind !== "acquired") throw new ExecutionError(NO_QUORUM, attempts, describeQuarantine(outcome));
+    if (outcome.kind !== "acquired") throw new ExecutionError(NO_QUORUM, attempts, describeOutage(outcome));
     const lock = new Lock(this, resources, outcome.lock.token, attempts, outcome.lock.expiration);
     handles.set(lock, { handle: outcome.lock, isReleased: false });
     return lock;
@@ -200,13 +201,15 @@ export class CompatClient extends EventEmitter {
     if (existing.expiration < this.#wallClock()) throw new ExecutionError(ALREADY_EXPIRED, []);
     const merged = mergeSettings(this.settings, checkOptions("compatExtend", settings, warnOfOption, this.#current));
     const requestedEnd = this.#wallClock() + duration - Math.round(duration * merged.driftFactor) - 2;
-    const { outcome, attempts } = await this.#retry(
-      existing.resources,
-      merged,
-      () => this.#engine.tryExtend(findKey(existing), duration),
-      existing.expiration,
-    );
-    if (outcome.kind !== "extended") throw new ExecutionError(NO_QUORUM, attempts);
+    let cause: string | null = null;
+    const attempt = async (): Promise<ExtendOutcome> => {
+      const result = await this.#engine.tryExtend(findKey(existing), duration);
+      // Once the lock has expired, no node is asked.
+      if (result.kind !== "extended" && result.ballots.length > 0) cause = describeOutage(result);
+      return result;
+    };
+    const { outcome, attempts } = await this.#retry(existing.resources, merged, attempt, existing.expiration);
+    if (outcome.kind !== "extended") throw new ExecutionError(NO_QUORUM, attempts, cause);
     const expiration = Math.min(requestedEnd, Math.floor(this.#wallClock() + outcome.validityMs));
     const lock = new Lock(this, existing.resources, existing.value, attempts, expiration);
     const entry = handles.get(existing);
@@ -228,7 +231,8 @@ export class CompatClient extends EventEmitter {
     );
     // An attempt that timed out still deletes the keys, so the next one does not find them.
     const wasReleasedLate = attempts.length > 1 && outcome.kind !== "unknown" && this.#wallClock() < validUntil;
-    if (outcome.kind !== "released" && !wasReleasedLate) throw new ExecutionError(NO_QUORUM, attempts);
+    if (outcome.kind !== "released" && !wasReleasedLate)
+      throw new ExecutionError(NO_QUORUM, attempts, describeOutage(outcome));
     if (entry !== undefined) entry.isReleased = true;
     return { attempts };
   }

@@ -50,7 +50,7 @@ export class ExecutionError extends Error {
   readonly attempts: Attempts;
   override name = "ExecutionError";
 
-  /** @param cause why, if the restart guard refused the lock */
+  /** @param cause why the nodes could not decide the operation, as in an outage */
   constructor(message: string, attempts: Attempts, cause: string | null = null) {
     super(message, cause === null ? undefined : { cause });
     this.message = message;

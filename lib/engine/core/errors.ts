@@ -94,6 +94,7 @@ export class ReleaseRequestedError extends Error {
 
 const HELD_HERE =
   ". The holder is this process. Locks are not reentrant: if the call is nested, remove it; if not, raise waitMs";
+const DENIALS: readonly AnyVote["kind"][] = ["refused", "missing", "gone"];
 const END_QUARANTINE = ". Wait, or if you are sure that no client holds any lock, call bootstrap()";
 
 /**
@@ -127,10 +128,15 @@ export function acquireError(
   return isLocked ? new ResourceLockedError(message, outcome, details) : new ExecutionError(message, outcome, details);
 }
 
-/** The votes and the way out, if the restart guard kept a node from counting; otherwise null. */
-export function describeQuarantine({ ballots, refusal }: FailedAcquire): string | null {
-  if (!ballots.some(({ vote }) => vote.kind === "quarantined")) return null;
-  return `${describeBallots(ballots)}${refusal === "quorum_unreachable" ? END_QUARANTINE : ""}`;
+/** Why the nodes could not decide an operation. Null if they did: they have another holder's lock, or none. */
+export function describeOutage(outcome: FailedAcquire | FailedExtend | ReleaseOutcome): string | null {
+  const votes = describeBallots(outcome.ballots);
+  // A lock that expires during an outage is lost, although no node said so.
+  const hasExpired = outcome.kind === "lost" && !outcome.ballots.some(({ vote }) => DENIALS.includes(vote.kind));
+  if (outcome.kind === "unknown" || hasExpired) return `too few nodes confirmed it in time (${votes})`;
+  if (outcome.kind !== "not_acquired" || outcome.refusal === "held_by_other") return null;
+  const isQuarantined = outcome.ballots.some(({ vote }) => vote.kind === "quarantined");
+  return `${describeRefusal(outcome.refusal)} (${votes})${isQuarantined ? END_QUARANTINE : ""}`;
 }
 
 export function extendError(

@@ -10,7 +10,7 @@ export type { RedlockDiagnostics } from "./diagnostics";
 export { formatCountdown, formatDuration } from "./duration";
 export type { EngineEvent, EngineOptions } from "./engine";
 export {
-  describeQuarantine,
+  describeOutage,
   describeRefusal,
   describeVote,
   ExecutionError,

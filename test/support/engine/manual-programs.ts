@@ -4,7 +4,7 @@ import { fileURLToPath, pathToFileURL } from "node:url";
 import { build } from "vite";
 
 const root = fileURLToPath(new URL("../../..", import.meta.url)).replace(/\/$/, "");
-const PAGES = ["README.md", "docs/engine.md", "docs/recipes.md", "docs/restart-guard.md"];
+const PAGES = ["README.md", "docs/engine.md", "docs/recipes.md", "docs/restart-guard.md", "docs/migration.md"];
 
 /** The programs of the engine's manual. */
 export interface ManualPrograms {
@@ -45,6 +45,7 @@ export async function compileManual(urls: readonly string[]): Promise<ManualProg
     resolve: {
       alias: [
         { find: /^redlock-console\/testing$/, replacement: `${root}/lib/engine/testing/package.ts` },
+        { find: /^redlock-console\/compat$/, replacement: `${root}/lib/engine/compat/index.ts` },
         { find: /^redlock-console$/, replacement: `${root}/lib/engine/package.ts` },
         { find: /^@(?=\/)/, replacement: root },
       ],
