@@ -8,6 +8,15 @@ export type CurrentOptions = Readonly<Record<string, unknown>>;
 
 export type Parser = (name: string, value: unknown, current: CurrentOptions) => unknown;
 
+/** Rejects `Date.now() + 5000` and the like: 13 digits. `Number.MAX_SAFE_INTEGER` and Infinity still mean no limit. */
+export function checkNoTimestamp(name: string, ms: number): void {
+  const isTimestamp = ms >= 1e12 && ms < 1e13;
+  if (!isTimestamp) return;
+  throw new RangeError(
+    `${name} is a duration in milliseconds, such as 5000, but got ${ms}, which looks like a timestamp`,
+  );
+}
+
 export function numberFrom(least: number, most: number): Parser {
   return (name, value) => parseNumber(name, value, { least, most, isInteger: false });
 }
@@ -25,6 +34,7 @@ interface Range {
 
 function parseNumber(name: string, value: unknown, { least, most, isInteger }: Range): number {
   if (typeof value !== "number") throw new TypeError(`${name} must be a number, got ${typeof value}`);
+  if (name.endsWith("Ms")) checkNoTimestamp(name, value);
   const isWhole = !isInteger || Number.isInteger(value) || value === Number.POSITIVE_INFINITY;
   if (value >= least && value <= most && isWhole) return value;
   throw new RangeError(

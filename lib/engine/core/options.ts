@@ -1,5 +1,6 @@
 import { DRIFT_FACTOR, marginMs, quorumOf } from "./arithmetic";
 import type { LockIntent } from "./identity";
+import { checkNoTimestamp } from "./option-values";
 import { isGuardKey, isKeyLongerThan, KEY_BYTES_MAX } from "./resource-key";
 
 /** Shortest ttl of a lock, milliseconds: with less, drift and round trips leave no validity. */
@@ -216,6 +217,7 @@ export function checkResources(given: Resources, bytesMax: number = KEY_BYTES_MA
 export function checkTtl(ttlMs: number, settings: Settings): void {
   // The message of node-redlock, which programs compare.
   if (!Number.isInteger(ttlMs)) throw new TypeError("Duration must be an integer value in milliseconds.");
+  checkNoTimestamp("The TTL", ttlMs);
   if (ttlMs < TTL_MS_MIN || ttlMs > settings.maxTtlMs) {
     const range = `ttlMs must be an integer from ${TTL_MS_MIN} to ${settings.maxTtlMs}, got ${ttlMs}`;
     throw new RangeError(ttlMs < TTL_MS_MIN ? range : `${range}: raise maxTtlMs, or guard.maxTtlMs of all clients`);
