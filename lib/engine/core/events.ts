@@ -52,6 +52,8 @@ export interface RedlockEvents {
 export type EventName = keyof RedlockEvents;
 export type Listener<Name extends EventName> = (event: RedlockEvents[Name]) => void;
 
+const EVENT_NAMES: readonly EventName[] = ["acquired", "extended", "released", "lost", "warning", "error"];
+
 interface Entry {
   readonly listener: (event: never) => unknown;
   readonly isOnce: boolean;
@@ -73,6 +75,8 @@ export class Events {
   }
 
   add<Name extends EventName>(name: Name, listener: Listener<Name>, isOnce: boolean): void {
+    if (!EVENT_NAMES.includes(name))
+      throw new TypeError(`event must be one of ${EVENT_NAMES.join(", ")}, got ${String(name)}`);
     if (typeof listener !== "function") throw new TypeError(`listener must be a function, got ${typeof listener}`);
     this.#entries.set(name, [...(this.#entries.get(name) ?? []), { listener, isOnce }]);
   }

@@ -265,10 +265,8 @@ export class RedlockEngine implements LockOperations {
     settingsOrRoutine: CallSettings | Routine<Result>,
     maybeRoutine?: Routine<Result>,
   ): Promise<Result> {
-    const isShort = typeof settingsOrRoutine === "function";
-    const routine = isShort ? settingsOrRoutine : maybeRoutine;
-    if (typeof routine !== "function") throw new TypeError("INVARIANT: routine is not a function.");
-    const lock = await this.acquire(resources, ttlMs, isShort ? {} : settingsOrRoutine);
+    const [settings, routine] = splitArguments("using", settingsOrRoutine, maybeRoutine);
+    const lock = await this.acquire(resources, ttlMs, settings);
     this.keepAlive(lock, ttlMs);
     return runUnderLock(holdingOf(lock).engine, lock, routine);
   }
@@ -301,9 +299,7 @@ export class RedlockEngine implements LockOperations {
     settingsOrRoutine: CallSettings | Routine<Result>,
     maybeRoutine?: Routine<Result>,
   ): Promise<UsingOutcome<Result>> {
-    const [settings, routine] =
-      typeof settingsOrRoutine === "function" ? [NONE, settingsOrRoutine] : [settingsOrRoutine, maybeRoutine];
-    if (typeof routine !== "function") throw new TypeError(`routine must be a function, got ${typeof routine}`);
+    const [settings, routine] = splitArguments("tryUsing", settingsOrRoutine, maybeRoutine);
     const rejectOnLost = settings?.rejectOnLost ?? true;
     const checked = this.#checkOptions("tryUsing", settings, { rejectOnLost });
     const outcome = await this.tryAcquire(resources, ttlMs, { ...checked, rejectOnLost });
@@ -481,6 +477,20 @@ export class RedlockEngine implements LockOperations {
     if (fencing && this.#engine.fences === null)
       throw new TypeError("fencing needs a wallClock in the engine's options");
   }
+}
+
+/** @throws TypeError unless the last argument of `using` or `tryUsing` is a function */
+function splitArguments<Result>(
+  method: string,
+  third: CallSettings | Routine<Result>,
+  fourth?: Routine<Result>,
+): [CallSettings, Routine<Result>] {
+  const routine = fourth ?? third;
+  if (typeof routine === "function") return [typeof third === "function" ? NONE : third, routine];
+  const got = routine instanceof Promise ? "a promise" : typeof routine;
+  throw new TypeError(
+    `${method}(resources, ttlMs, [settings], routine) needs a function as its last argument, got ${got}`,
+  );
 }
 
 /**

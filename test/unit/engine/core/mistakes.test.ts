@@ -30,3 +30,23 @@ test("a TTL of ten years, and a hold without a limit, are accepted", async () =>
   const redlock = createTestRedlock({ time: "manual", maxHoldMs: Number.MAX_SAFE_INTEGER });
   expect(await redlock.tryAcquire("job", 3650 * 86_400_000)).toMatchObject({ kind: "acquired" });
 });
+
+test.each(["on", "once", "addListener"] as const)("%s throws for an unknown event, and lists the events", (method) => {
+  const redlock = createTestRedlock({ time: "manual" });
+  expect(() => redlock[method]("warn" as never, work)).toThrow(/one of .*warning.*, got warn$/);
+});
+
+test.each(["using", "tryUsing"] as const)("%s says that its function is missing or misplaced", async (method) => {
+  const redlock = createTestRedlock({ time: "manual" });
+  for (const [rest, got] of [
+    [[work], "undefined"],
+    [[5000], "undefined"],
+    [[5000, { retryCount: 0 }], "object"],
+    [[5000, work()], "a promise"],
+    [[5000, work, { fencing: true }], "object"],
+  ] as const)
+    await expect(Reflect.apply(redlock[method], redlock, ["job", ...rest])).rejects.toThrow(
+      `${method}(resources, ttlMs, [settings], routine) needs a function as its last argument, got ${got}`,
+    );
+  expect(await redlock.tryAcquire("job", 5000)).toMatchObject({ kind: "acquired" });
+});

@@ -66,13 +66,6 @@ describe("using", () => {
     expect(await clock.until(result)).toBe("result");
   });
 
-  test("refuses a routine that is none", async () => {
-    const { engine } = makeRig(3);
-    await expect(engine.using(["r"], 1000, {}, undefined as never)).rejects.toThrow(
-      "INVARIANT: routine is not a function.",
-    );
-  });
-
   test.each([
     [10, 350],
     [50, 100],

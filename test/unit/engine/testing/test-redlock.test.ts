@@ -87,7 +87,7 @@ test("listeners are called for the event `error` only, once or until they are re
   const called: string[] = [];
   const [always, removed] = [() => called.push("always"), () => called.push("removed")];
   redlock.on("error", always).once("error", () => called.push("once"));
-  redlock.on("clientError" as "error", () => called.push("another event"));
+  redlock.on("lost", () => called.push("another event"));
   redlock.addListener("error", removed).removeListener("error", removed);
   for (const master of redlock.masters) master.stop();
   expect(called).toEqual(["always", "once", "always", "always"]);
