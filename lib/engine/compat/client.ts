@@ -93,6 +93,7 @@ export class Lock {
     this.value = value;
     this.attempts = attempts;
     this.expiration = expiration;
+    handles.set(this, { isReleased: false });
   }
 
   /** Releases the lock. @throws ExecutionError unless a quorum still had the lock */
@@ -109,10 +110,15 @@ export class Lock {
   extend(duration: number): Promise<Lock> {
     return this.redlock.extend(this, duration);
   }
+
+  /** Releases the lock, or the one that replaced it, at the end of an `await using` block, unless that has been done. */
+  async [Symbol.asyncDispose](): Promise<void> {
+    if (!handles.get(this)?.isReleased) await this.release();
+  }
 }
 
-/** The engine's handles of the locks acquired in this process. The extensions of a lock share one entry. */
-const handles = new WeakMap<Lock, { readonly handle: EngineLock; isReleased: boolean }>();
+/** The state of each lock, with the engine's handle if this process acquired it. The extensions of a lock share one entry. */
+const handles = new WeakMap<Lock, { readonly handle?: EngineLock; isReleased: boolean }>();
 
 /**
  * The methods of node-redlock 5. The engine decides each attempt, but retries happen in this class, because
@@ -221,7 +227,7 @@ export class CompatClient extends EventEmitter {
   /** Releases a lock. @throws ExecutionError unless a quorum still had the lock */
   async release(lock: Lock, settings?: Partial<Settings>): Promise<ExecutionResult> {
     const entry = handles.get(lock);
-    const validUntil = entry?.handle.expiration ?? lock.expiration;
+    const validUntil = entry?.handle?.expiration ?? lock.expiration;
     lock.expiration = 0;
     const { outcome, attempts } = await this.#retry(
       lock.resources,
@@ -385,7 +391,7 @@ export class CompatClient extends EventEmitter {
 /** A handle keeps the lock's database and validity. After a release it would only repeat that outcome, so the nodes are asked by token. */
 function findKey(lock: Lock): LockKey {
   const entry = handles.get(lock);
-  if (entry !== undefined && !entry.isReleased) return entry.handle;
+  if (entry?.handle !== undefined && !entry.isReleased) return entry.handle;
   return { resources: toKeys(lock.resources), token: lock.value as Token };
 }
 

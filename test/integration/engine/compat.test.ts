@@ -114,6 +114,30 @@ test("compat extends and releases through an outage that outlasts its retries", 
   await redlock.quit();
 });
 
+test("await using releases a compat lock once, also after an extension or an error, and reports a loss", async () => {
+  const client = new Redis(Number(servers.servers[0]?.port));
+  const redlock = new compat.Redlock([client], { retryCount: 0, nodeTimeoutMs: 5000 });
+  const acquire = (): Promise<compat.Lock> => redlock.acquire(["block"], TTL_MS);
+  const rebuild = async (): Promise<compat.Lock> => {
+    const { resources, value, expiration } = await acquire();
+    return new compat.Lock(redlock, resources, value, [], expiration);
+  };
+  for (const take of [acquire, rebuild]) {
+    const run = async (body: (lock: compat.Lock) => Promise<unknown>): Promise<void> => {
+      await using lock = await take();
+      await body(lock);
+    };
+    await run(async () => {});
+    await run((lock) => lock.extend(TTL_MS));
+    await run((lock) => lock.release());
+    await run(async (lock) => (await lock.extend(TTL_MS)).release());
+    await expect(run(() => Promise.reject(new Error("mine")))).rejects.toThrow("mine");
+    expect(await client.exists("block")).toBe(0);
+    await expect(run(() => client.del("block"))).rejects.toMatchObject(NO_QUORUM);
+  }
+  await redlock.quit();
+});
+
 test("compat emits the engine's warnings", async () => {
   const client = new Redis(Number(servers.servers[0]?.port));
   await client.config("SET", "maxmemory", "1gb");
