@@ -11,8 +11,10 @@ import {
   isInForeground,
   type Job,
   monotonicMs,
+  PROGRAM_SIGNALS,
   type Report,
   STOP_SIGNALS,
+  signalAll,
   supervise,
 } from "./run-watchdog.mjs";
 import watchdogSource from "./run-watchdog.mjs?raw";
@@ -121,9 +123,11 @@ export class ProgramRunner {
         trackChild();
         abort("The watchdog exited");
       };
+      /** The program's PID while it runs. */
+      const listRunning = (): number[] =>
+        child?.pid !== undefined && child.exitCode === null && child.signalCode === null ? [child.pid] : [];
       const trackChild = (): void => {
-        if (child?.pid !== undefined && child.exitCode === null && child.signalCode === null)
-          this.#instruct({ kind: "started", pid: child.pid });
+        for (const pid of listRunning()) this.#instruct({ kind: "started", pid });
       };
       const onExit = (code: number): void => {
         exitCode = code;
@@ -136,6 +140,8 @@ export class ProgramRunner {
 
       // These handlers stay, so that a repeated signal does not interrupt the release.
       for (const signal of STOP_SIGNALS) process.on(signal, onSignal);
+      // Not to its descendants, which do not expect these signals and would die of them.
+      for (const signal of PROGRAM_SIGNALS) process.on(signal, () => signalAll(listRunning(), signal));
       this.#watchdog.on("message", onReport);
       const marker = [process.env[MARKER_VARIABLE], this.#job.id].filter(Boolean).join(":");
       let child: ChildProcess | undefined;

@@ -25,6 +25,13 @@ const FREEZE_PASSES_MAX = 5;
 /** @type {readonly NodeJS.Signals[]} */
 export const STOP_SIGNALS = ["SIGTERM", "SIGINT", "SIGHUP", "SIGQUIT"];
 
+/**
+ * Signals whose meaning the program defines. Without a listener, they would end Node.js or open its debugger.
+ *
+ * @type {readonly NodeJS.Signals[]}
+ */
+export const PROGRAM_SIGNALS = ["SIGUSR1", "SIGUSR2", "SIGALRM"];
+
 /** @returns {number} milliseconds on a clock that all processes of the host share, unlike `performance.now()` */
 export function monotonicMs() {
   return Number(process.hrtime.bigint() / 1000n) / 1000;
@@ -81,7 +88,7 @@ function listWithPs() {
 }
 
 /** @param {Iterable<number>} pids @param {NodeJS.Signals} signal */
-function signalAll(pids, signal) {
+export function signalAll(pids, signal) {
   for (const pid of pids) {
     try {
       process.kill(pid, signal);
@@ -220,7 +227,7 @@ export function supervise(job, report) {
 export function serve(job) {
   process.title = "redlock-watchdog";
   // A service manager signals every process of the unit. This one must be the last to exit.
-  for (const signal of STOP_SIGNALS) process.on(signal, () => {});
+  for (const signal of [...STOP_SIGNALS, ...PROGRAM_SIGNALS]) process.on(signal, () => {});
   // Linux does not enforce RLIMIT_LOCKS, but children inherit it. As a marker it survives `env -i` and a rewritten process title.
   // Where prlimit is missing, the environment and the ancestry remain. A nested `run` replaces this marker.
   spawnSync("prlimit", [`--pid=${job.runPid}`, `--locks=${job.id}:`], { stdio: "ignore", timeout: TOOL_TIMEOUT_MS });

@@ -15,6 +15,7 @@ import { AppError } from "@/lib/contract";
 import type { Host } from "@/lib/server/http";
 import type { CommandRequest } from "../command";
 import { type Arguments, type Command, EXIT, type Output, UsageError, type Values } from "../command";
+import { PROGRAM_SIGNALS } from "../commands/run-watchdog.mjs";
 import { plain, toJson } from "../output/text";
 import { isRead } from "../sessions/other-clusters";
 import { ConsoleError } from "../sessions/remote/failures";
@@ -90,6 +91,8 @@ async function runCommand({ name, command, words, values, rest, settings }: Comm
   // A command prints its own messages, so by default it logs only errors.
   if (name !== "config" && !readSettings().sources.has("REDLOCK_LOG_LEVEL"))
     setFlags({ ...settings, REDLOCK_LOG_LEVEL: "error" });
+  // `run` ignores these until it has a program to forward them to.
+  if (name === "run") for (const signal of PROGRAM_SIGNALS) process.on(signal, () => {});
   const stop = new AbortController();
   let url: string | null = null;
   if (!SETUP_COMMANDS.includes(name)) {

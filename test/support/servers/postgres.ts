@@ -1,9 +1,10 @@
 import { type ChildProcess, execFileSync, spawn } from "node:child_process";
-import { existsSync, readFileSync, realpathSync, rmSync } from "node:fs";
+import { realpathSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import pg from "pg";
 import type { TestContext } from "vitest";
 import { findProgram, requireProgram } from "@/lib/setup/programs/find.mjs";
+import { listChildren } from "../child-processes";
 import { skipOnThisMachine } from "../skip";
 import { until } from "../until";
 import { freePort } from "./redis-server";
@@ -85,12 +86,6 @@ export async function startPostgres(): Promise<TestPostgres> {
       rmSync(folder, { recursive: true, force: true });
     },
   };
-}
-
-function listChildren(pid: number): number[] {
-  const file = `/proc/${pid}/task/${pid}/children`;
-  const list = existsSync(file) ? readFileSync(file) : execFileSync("pgrep", ["-P", String(pid)]);
-  return (String(list).match(/\d+/g) ?? []).map(Number);
 }
 
 function signal(pid: number, name: NodeJS.Signals): void {
