@@ -4,8 +4,9 @@ import {
   type Clock,
   type Counted,
   checkOptions,
-  describeQuarantine,
+  describeOutage,
   type Lock as EngineLock,
+  type ExtendOutcome,
   type LockKey,
   type NodeStatus,
   type RedlockClient,
@@ -92,6 +93,7 @@ export class Lock {
     this.value = value;
     this.attempts = attempts;
     this.expiration = expiration;
+    handles.set(this, { isReleased: false });
   }
 
   /** Releases the lock. @throws ExecutionError unless a quorum still had the lock */
@@ -108,10 +110,15 @@ export class Lock {
   extend(duration: number): Promise<Lock> {
     return this.redlock.extend(this, duration);
   }
+
+  /** Releases the lock, or the one that replaced it, at the end of an `await using` block, unless that has been done. */
+  async [Symbol.asyncDispose](): Promise<void> {
+    if (!handles.get(this)?.isReleased) await this.release();
+  }
 }
 
-/** The engine's handles of the locks acquired in this process. The extensions of a lock share one entry. */
-const handles = new WeakMap<Lock, { readonly handle: EngineLock; isReleased: boolean }>();
+/** The state of each lock, with the engine's handle if this process acquired it. The extensions of a lock share one entry. */
+const handles = new WeakMap<Lock, { readonly handle?: EngineLock; isReleased: boolean }>();
 
 /**
  * The methods of node-redlock 5. The engine decides each attempt, but retries happen in this class, because
@@ -149,17 +156,20 @@ export class CompatClient extends EventEmitter {
     this.#current = { ...engine.settings, ...settings };
     this.#clock = clock;
     this.#wallClock = wallClock;
-    // The engine emits each warning once, so subscribe only when the application listens.
+    // Subscribe only while the application listens, since the engine prints the warnings that have no listener.
     const forward = (warning: unknown): void => void this.emit("warning", warning);
     this.on("newListener", (event) => {
       if (event === "warning") this.#engine.off("warning", forward).on("warning", forward);
+    });
+    this.on("removeListener", () => {
+      if (this.listenerCount("warning") === 0) this.#engine.off("warning", forward);
     });
   }
 
   /**
    * Locks all `resources` for `duration` milliseconds, which must be an integer.
    *
-   * @throws ExecutionError if no attempt acquired the lock
+   * @throws ExecutionError if no attempt acquired the lock. It has a `cause` unless another process holds the lock.
    */
   async acquire(resources: string[], duration: number, settings?: AcquireSettings): Promise<Lock> {
     checkDuration(duration);
@@ -180,7 +190,7 @@ export class CompatClient extends EventEmitter {
       if (willWait) endWait ??= await this.#engine.beginRetries(keys, options);
       return attempt;
     }).finally(() => endWait?.());
-    if (outcome.kind !== "acquired") throw new ExecutionError(NO_QUORUM, attempts, describeQuarantine(outcome));
+    if (outcome.kind !== "acquired") throw new ExecutionError(NO_QUORUM, attempts, describeOutage(outcome));
     const lock = new Lock(this, resources, outcome.lock.token, attempts, outcome.lock.expiration);
     handles.set(lock, { handle: outcome.lock, isReleased: false });
     return lock;
@@ -197,13 +207,15 @@ export class CompatClient extends EventEmitter {
     if (existing.expiration < this.#wallClock()) throw new ExecutionError(ALREADY_EXPIRED, []);
     const merged = mergeSettings(this.settings, checkOptions("compatExtend", settings, warnOfOption, this.#current));
     const requestedEnd = this.#wallClock() + duration - Math.round(duration * merged.driftFactor) - 2;
-    const { outcome, attempts } = await this.#retry(
-      existing.resources,
-      merged,
-      () => this.#engine.tryExtend(findKey(existing), duration),
-      existing.expiration,
-    );
-    if (outcome.kind !== "extended") throw new ExecutionError(NO_QUORUM, attempts);
+    let cause: string | null = null;
+    const attempt = async (): Promise<ExtendOutcome> => {
+      const result = await this.#engine.tryExtend(findKey(existing), duration);
+      // Once the lock has expired, no node is asked.
+      if (result.kind !== "extended" && result.ballots.length > 0) cause = describeOutage(result);
+      return result;
+    };
+    const { outcome, attempts } = await this.#retry(existing.resources, merged, attempt, existing.expiration);
+    if (outcome.kind !== "extended") throw new ExecutionError(NO_QUORUM, attempts, cause);
     const expiration = Math.min(requestedEnd, Math.floor(this.#wallClock() + outcome.validityMs));
     const lock = new Lock(this, existing.resources, existing.value, attempts, expiration);
     const entry = handles.get(existing);
@@ -215,7 +227,7 @@ export class CompatClient extends EventEmitter {
   /** Releases a lock. @throws ExecutionError unless a quorum still had the lock */
   async release(lock: Lock, settings?: Partial<Settings>): Promise<ExecutionResult> {
     const entry = handles.get(lock);
-    const validUntil = entry?.handle.expiration ?? lock.expiration;
+    const validUntil = entry?.handle?.expiration ?? lock.expiration;
     lock.expiration = 0;
     const { outcome, attempts } = await this.#retry(
       lock.resources,
@@ -225,7 +237,8 @@ export class CompatClient extends EventEmitter {
     );
     // An attempt that timed out still deletes the keys, so the next one does not find them.
     const wasReleasedLate = attempts.length > 1 && outcome.kind !== "unknown" && this.#wallClock() < validUntil;
-    if (outcome.kind !== "released" && !wasReleasedLate) throw new ExecutionError(NO_QUORUM, attempts);
+    if (outcome.kind !== "released" && !wasReleasedLate)
+      throw new ExecutionError(NO_QUORUM, attempts, describeOutage(outcome));
     if (entry !== undefined) entry.isReleased = true;
     return { attempts };
   }
@@ -378,7 +391,7 @@ export class CompatClient extends EventEmitter {
 /** A handle keeps the lock's database and validity. After a release it would only repeat that outcome, so the nodes are asked by token. */
 function findKey(lock: Lock): LockKey {
   const entry = handles.get(lock);
-  if (entry !== undefined && !entry.isReleased) return entry.handle;
+  if (entry?.handle !== undefined && !entry.isReleased) return entry.handle;
   return { resources: toKeys(lock.resources), token: lock.value as Token };
 }
 
