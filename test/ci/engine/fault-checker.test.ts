@@ -42,7 +42,7 @@ test("asked for by name, they are refused with the reason", async () => {
   // Here, since it starts none of its programs.
   const refuse = async (...words: readonly string[]) => {
     printed.mockClear();
-    expect(await runFaultChecker(words, { root: "", worker: "", holder: "" })).toBe(2);
+    expect(await runFaultChecker(words, { root: "", worker: "", holder: "", application: "" })).toBe(2);
     return printed.mock.calls.join("");
   };
   expect(await refuse("--nodes", "2", "--nemesis", "clock-step")).toMatch(

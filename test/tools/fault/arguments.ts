@@ -2,6 +2,7 @@ import { parseArgs } from "node:util";
 import { oneOf, wholeNumber } from "../../support/console/command";
 import { type ClientKind, ENGINES, hasGuard, isEngine, LIBRARIES } from "./clients";
 import { NEMESES, type NemesisKind, REMEMBERING, SHIMMED } from "./plan";
+import { SINGLE_FAULTS, type SingleFault } from "./single-faults";
 
 /** The arguments of `npm run fault`. */
 export interface FaultArguments {
@@ -22,6 +23,10 @@ export interface FaultArguments {
   readonly isFair: boolean;
   /** Names of scripted scenarios, or `all`; null = random faults. */
   readonly scenario: string | null;
+  /** The faults that `--single` names; null without it. */
+  readonly singleFaults: readonly SingleFault[] | null;
+  /** Whether `--restarts` was given. */
+  readonly isRestarts: boolean;
   /** The table goes into this folder's README.md, too. */
   readonly isForReadme: boolean;
 }
@@ -35,7 +40,31 @@ export const USAGE = `npm run fault -- [--seconds 30] [--seed N] [--nodes 5] [--
                             ${SHIMMED.join(" and ")} need a C compiler)
   [--fair]                  most clients of the engine queue for their locks, beside others that do not
   [--scenario all | NAME]   scripted faults instead of random ones, as a table
-  [--readme]                puts the table of all scenarios and clients into test/tools/fault/README.md`;
+  [--readme]                puts the table of all scenarios and clients into test/tools/fault/README.md
+
+With no option set, and holders that stop at their signal:
+npm run fault -- --single all|${SINGLE_FAULTS.map(({ name }) => name).join("|")}
+  [--ttl 30000] [--client NAME] [--guard off]
+                            the faults of one Redis, as a table
+npm run fault -- --restarts [--seconds 600] [--nodes 5] [--workers 3] [--ttl 5000] [--seed N] [--client NAME] [--guard off]
+                            random kills and empty restarts`;
+
+/** The defaults of each kind of run, and the options that it has no use for. */
+const MODES = {
+  single: {
+    seconds: 30,
+    workers: 2,
+    ttlMs: 30_000,
+    refuses: ["restarts", "scenario", "nemesis", "fair", "contenders", "node-timeout", "nodes", "workers", "seconds"],
+  },
+  restarts: {
+    seconds: 600,
+    workers: 3,
+    ttlMs: 5000,
+    refuses: ["scenario", "nemesis", "fair", "contenders", "node-timeout"],
+  },
+  other: { seconds: 30, workers: 2, ttlMs: 1500, refuses: [] },
+} as const;
 
 /** @throws RangeError or TypeError that names the argument */
 export function faultArguments(argv: readonly string[]): FaultArguments {
@@ -43,17 +72,27 @@ export function faultArguments(argv: readonly string[]): FaultArguments {
   const options = {
     ...{ seconds: option, seed: option, nodes: option, workers: option, contenders: option, ttl: option },
     ...{ client: option, guard: option, nemesis: option, scenario: option, "node-timeout": option },
+    single: option,
+    restarts: { type: "boolean" } as const,
     readme: { type: "boolean" } as const,
     fair: { type: "boolean" } as const,
   };
   const { values } = parseArgs({ args: [...argv], options });
   const whole = (
-    name: Exclude<keyof typeof options, "readme" | "fair">,
+    name: Exclude<keyof typeof options, "readme" | "fair" | "restarts">,
     fallback: number,
     least: number,
     most: number,
   ): number => wholeNumber(name, values[name], { fallback, least, most });
   const client = clientOf(values.client, values.guard);
+  const mode = (["single", "restarts"] as const).find((name) => values[name] !== undefined) ?? "other";
+  const defaults = MODES[mode];
+  for (const name of defaults.refuses) {
+    if (values[name] !== undefined) throw new RangeError(`--${mode} cannot be combined with --${name}`);
+  }
+  if (mode !== "other" && client === "engine-full") {
+    throw new RangeError(`--${mode} cannot be combined with --guard full`);
+  }
   const isForReadme = values.readme === true;
   if (isForReadme && (values.scenario !== "all" || client !== null)) {
     throw new RangeError("--readme writes the whole table: give --scenario all, and no --client or --guard");
@@ -63,18 +102,20 @@ export function faultArguments(argv: readonly string[]): FaultArguments {
     throw new RangeError("--fair is for random faults on the engine: no other client, and no scenario");
   }
   return {
-    seconds: whole("seconds", 30, 1, 86_400),
+    seconds: whole("seconds", defaults.seconds, 1, 86_400),
     seed: whole("seed", Number(process.hrtime.bigint() % 1_000_000n), 0, 2 ** 32 - 1),
     nodes: whole("nodes", 5, 1, 15),
-    workers: whole("workers", 2, 1, 16),
+    workers: whole("workers", defaults.workers, 1, 16),
     contenders: whole("contenders", 3, 1, 64),
-    ttlMs: whole("ttl", 1500, 100, 60_000),
+    ttlMs: whole("ttl", defaults.ttlMs, 100, 60_000),
     nodeTimeoutMs: whole("node-timeout", values.scenario === undefined ? 100 : 250, 1, 10_000),
     client,
     nemeses: nemesesOf(values.nemesis, client ?? "engine"),
     areNemesesNamed: !["none", "all", undefined].includes(values.nemesis),
     isFair,
     scenario: values.scenario ?? null,
+    singleFaults: values.single === undefined ? null : findSingleFaults(values.single),
+    isRestarts: mode === "restarts",
     isForReadme,
   };
 }
@@ -84,6 +125,11 @@ function clientOf(name: string | undefined, guard: string | undefined): ClientKi
   const client = oneOf("client", name ?? "engine", ["engine", ...LIBRARIES] as const);
   const mode = oneOf("guard", guard ?? "auto", ["auto", "full", "off"] as const);
   return client === "engine" ? ENGINES[mode] : client;
+}
+
+function findSingleFaults(text: string): readonly SingleFault[] {
+  const wanted = oneOf("single", text, ["all", ...SINGLE_FAULTS.map(({ name }) => name)]);
+  return SINGLE_FAULTS.filter(({ name }) => wanted === "all" || wanted === name);
 }
 
 function nemesesOf(text: string | undefined, client: ClientKind): readonly NemesisKind[] {

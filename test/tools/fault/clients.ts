@@ -92,7 +92,7 @@ export interface ClientOptions {
 
 export function createClient(options: ClientOptions): LockClient {
   const { kind } = options;
-  return isEngine(kind) ? engineClient(options) : peerClient(options, PACKAGES[kind]);
+  return isEngine(kind) ? engineClient(options) : peerClient(options, kind);
 }
 
 /** The engine over the connections of one worker, and what ends these. */
@@ -164,14 +164,10 @@ interface PeerLock {
   release(): Promise<unknown>;
 }
 
-interface Peer {
+export interface Peer {
   lock(resource: string, ttlMs: number): Promise<PeerLock>;
   acquire(resources: readonly string[], ttlMs: number): Promise<PeerLock>;
-  using(
-    resources: readonly string[],
-    ttlMs: number,
-    routine: (signal: { readonly aborted: boolean }) => Promise<void>,
-  ): Promise<void>;
+  using(resources: readonly string[], ttlMs: number, routine: (signal: AbortSignal) => Promise<void>): Promise<void>;
   on(event: string, listener: () => void): void;
 }
 
@@ -179,7 +175,7 @@ type PeerClass = new (clients: readonly Redis[], settings: object) => Peer;
 
 const PACKAGES = { "redlock-5": "redlock-5", "redlock-4": "redlock-4", sesamecare: "@sesamecare-oss/redlock" } as const;
 
-function peerClient(options: ClientOptions, name: string): LockClient {
+function peerClient(options: ClientOptions, name: keyof typeof PACKAGES): LockClient {
   const { urls, retryCount, retryDelayMs, commandTimeoutMs } = options;
   const limit = commandTimeoutMs === null ? {} : { commandTimeout: commandTimeoutMs };
   const clients = urls.map((url) => new Redis(url, limit));
@@ -188,7 +184,7 @@ function peerClient(options: ClientOptions, name: string): LockClient {
       // Faults are inflicted on purpose.
     });
   }
-  const Class = load(options.root, name);
+  const Class = loadLibrary(options.root, name);
   const peer = new Class(clients, { retryCount, retryDelay: retryDelayMs, retryJitter: retryDelayMs / 2 });
   peer.on("error", () => {
     // As above; without a listener version 5 would end the process.
@@ -227,7 +223,8 @@ function held(first: PeerLock, release: (lock: PeerLock) => Promise<unknown>): H
   };
 }
 
-function load(root: string, name: string): PeerClass {
+export function loadLibrary(root: string, library: keyof typeof PACKAGES): PeerClass {
+  const name = PACKAGES[library];
   type Module = PeerClass & { readonly default?: PeerClass; readonly Redlock?: PeerClass };
   try {
     const module = createRequire(join(root, "package.json"))(name) as Module;

@@ -6,7 +6,7 @@ import { CLIENTS, type ClientKind } from "./clients";
 import { type Scenario, type ScenarioOutcome, shown } from "./scenario";
 import type { ScenarioCell } from "./scenario-run";
 
-const TITLES: Readonly<Record<ClientKind, string>> = {
+export const TITLES: Readonly<Record<ClientKind, string>> = {
   engine: "this engine, no option set",
   "engine-full": "this engine, guard `full`",
   "engine-off": "this engine, guard `off`",
