@@ -15,6 +15,27 @@ test("over the same fault this engine stays green, and a library that fails goes
   expect(lastLine, output).toMatch(/^violations 0, grants \d+, faults 6, /);
 }, 60_000);
 
+function removeKeptLogs(output: string): void {
+  const kept = /logs are kept in (\S+)/.exec(output)?.[1];
+  if (kept !== undefined) rmSync(kept, { recursive: true, force: true });
+}
+
+test.concurrent("an empty restart of one Redis fails a library that has no guard", async ({ expect }) => {
+  const { code, output, lastLine } = await runFault(
+    ..."--single empty-restart --client redlock-5 --ttl 10000 --seed 1".split(" "),
+  );
+  removeKeptLogs(output);
+  expect(output).toMatch(/\| Redis restarts empty \| redlock 5 \| [\d.]+s[^|]* \| [\d.]+s \| lost \|/);
+  expect([code, lastLine]).toEqual([1, "FAILED: redlock-5 in empty-restart"]);
+});
+
+test.concurrent("a short run of random restarts reports its figures, and this engine passes", async ({ expect }) => {
+  const { code, output, lastLine } = await runFault(..."--restarts --nodes 1 --seconds 15 --seed 1".split(" "));
+  removeKeptLogs(output);
+  expect(output).toMatch(/^Kills: [1-9].*\nGrants: [1-9].*\n.*\nOverlaps: 0\nLongest time without a grant: /m);
+  expect([code, lastLine], output).toEqual([0, expect.stringMatching(/^PASSED/)]);
+});
+
 let withoutCompiler: string;
 beforeAll(() => {
   withoutCompiler = mkdtempSync(join(tmpdir(), "redlock-no-compiler-"));

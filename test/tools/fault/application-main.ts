@@ -34,11 +34,11 @@ async function runJob(job: Job, index: number): Promise<never> {
   const [leastMs, mostMs] = job.workMs;
   for (let call = 0; ; call += 1) {
     const id = `${task.name}:${index}:${call}`;
-    const resource = job.resource ?? `free:${id}`;
+    const resource = job.resources?.[Math.floor(job.resources.length * random.fraction())] ?? `free:${id}`;
     const forMs = leastMs + (mostMs - leastMs) * random.fraction();
     await using(resource, task.ttlMs, async (signal) => {
       if (signal.aborted) return;
-      log({ kind: "started", id, resource, isFree: job.resource === null, atMs: nowMs() });
+      log({ kind: "started", id, resource, isFree: job.resources === null, atMs: nowMs() });
       await work(id, forMs, signal);
     }).catch(() => {
       // The lock was refused or lost, which the log shows.

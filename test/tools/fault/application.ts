@@ -8,8 +8,8 @@ import type { DefaultClientOptions } from "./default-clients";
 
 /** A loop that takes a lock, works until it is done or the lock's signal aborts, and releases the lock. */
 export interface Job {
-  /** Null: a new name each time, so that only an outage can refuse the lock. */
-  readonly resource: string | null;
+  /** Each call takes one of these at random. Null: a new name each time, so that only an outage can refuse the lock. */
+  readonly resources: readonly string[] | null;
   /** Each section lasts for a random time in this range. */
   readonly workMs: readonly [least: number, most: number];
   /** The longest pause between two calls. */
@@ -17,7 +17,7 @@ export interface Job {
 }
 
 /** Measures the time without a grant, to about a tenth of a second. */
-export const FREE_LOCKS: Job = { resource: null, workMs: [0, 0], restMs: 100 };
+export const FREE_LOCKS: Job = { resources: null, workMs: [0, 0], restMs: 100 };
 
 export interface ApplicationTask {
   readonly name: string;

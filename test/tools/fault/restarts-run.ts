@@ -14,9 +14,9 @@ import type { Downtime, RestartsHistory } from "./restarts-verdict";
 
 /** Every process runs all of these. The long holds span several restarts, and the short ones race with them. */
 const JOBS: readonly Job[] = [
-  { resource: "long", workMs: [10_000, 30_000], restMs: 300 },
-  { resource: "medium", workMs: [1000, 8000], restMs: 300 },
-  { resource: "short", workMs: [10, 500], restMs: 300 },
+  { resources: ["long"], workMs: [10_000, 30_000], restMs: 300 },
+  { resources: ["medium"], workMs: [1000, 8000], restMs: 300 },
+  { resources: ["short"], workMs: [10, 500], restMs: 300 },
   FREE_LOCKS,
 ];
 

@@ -20,10 +20,13 @@ const HELD_BEFORE_MS = 1500;
 const DAY_MS = 86_400_000;
 
 /** Works until its signal aborts. */
-const LEADER: Job = { resource: "leader", workMs: [DAY_MS, DAY_MS], restMs: 100 };
+const LEADER: Job = { resources: ["leader"], workMs: [DAY_MS, DAY_MS], restMs: 100 };
 
-/** Short sections, which overlap while processes use different primaries. */
-const ORDERS: Job = { resource: "orders", workMs: [50, 150], restMs: 100 };
+/**
+ * Short sections, which overlap while processes use different primaries. There are several locks, because the one that
+ * is held at the promotion stays on the new primary until it expires.
+ */
+const ORDERS: Job = { resources: ["orders:1", "orders:2", "orders:3"], workMs: [50, 150], restMs: 100 };
 
 export interface SingleRequest {
   readonly faults: readonly SingleFault[];
