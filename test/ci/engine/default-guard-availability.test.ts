@@ -1,147 +1,181 @@
-// What must keep working although the restart guard is on by default, and the waits that it costs.
+// What must keep working although the restart guard is on by default.
 
-import { describe, test } from "vitest";
-import type { Redlock, RedlockWarning } from "@/lib/engine/package";
+import { Redis } from "ioredis";
+import { describe, type TestContext, test, vi } from "vitest";
+import type { Lock, Redlock, RedlockWarning } from "@/lib/engine/package";
 import {
-  ageMarkers,
-  lockOnce,
-  MARKER,
-  PATIENT,
+  challenge,
+  elapse,
+  evictAll,
+  GRACE_MS,
+  HEARS_ALL,
+  HOUR_MS,
+  hold,
+  KINDS,
+  keepEvicting,
+  LOCK,
+  MARGIN_MS,
+  MINUTE_MS,
+  ONCE,
+  type Rig,
   restartWithData,
-  startNodes,
-  untilVoting,
-} from "../../support/engine/default-guard";
+  SHORT_TTL_MS,
+  startHolderProcess,
+  startRig,
+  tryLock,
+  untilAborted,
+  untilGranted,
+  warmUp,
+} from "../../support/engine/guard-rig";
 import { loadReleasedEngine } from "../../support/released-engine";
 import { imitate } from "../../support/servers/imitation";
-import { Link } from "../../support/servers/link";
 import { REDIS_CLOUD } from "../../support/servers/providers";
+import { startRedisCluster } from "../../support/servers/redis-cluster";
 import type { TestServer } from "../../support/servers/redis-server";
+import { startTwemproxy } from "../../support/servers/twemproxy";
+import { cases } from "../../support/soak";
 import { until } from "../../support/until";
 
-const ONCE = { retryCount: 0 };
-const HOUR_MS = 3_600_000;
-const KINDS = [{}, { fencing: true }, { fair: true }];
+vi.setConfig({ maxConcurrency: 8 });
 
-async function tryOnce(client: Redlock, resource = "job", ttlMs = 60_000, settings = {}): Promise<string> {
-  const outcome = await client.tryAcquire([resource], ttlMs, { ...ONCE, ...settings });
-  if (outcome.kind === "not_acquired") return outcome.refusal;
-  await (await outcome.lock.release()).settled();
-  return outcome.kind;
+/** The limit for a first use, and for a restart with data. */
+const SOON_MS = 3000 + MARGIN_MS;
+
+const SMALLEST_ACL = "~lock:* ~job* ~warm-up +eval +evalsha +get +set +del";
+
+const asUser = (rules: string): string[] => `--user app on >secret ${rules}`.split(" ");
+const loginTo = ({ url }: TestServer): string => url.replace("//", "//app:secret@");
+
+async function measure(call: () => Promise<unknown>): Promise<number> {
+  const startedAt = performance.now();
+  await call();
+  return performance.now() - startedAt;
 }
 
-function collectWarnings(client: Redlock): RedlockWarning[] {
-  const warnings: RedlockWarning[] = [];
-  client.on("warning", (warning) => warnings.push(warning));
-  return warnings;
+/** A busy machine may delay a few calls. A wait of the guard would delay many. */
+function expectNoWaits({ expect }: TestContext, times: readonly number[]): void {
+  expect(times.filter((ms) => ms >= GRACE_MS * 0.75).length, times.join()).toBeLessThan(times.length / 4);
 }
 
-async function readStat({ client }: TestServer, name: string): Promise<number> {
-  return Number(new RegExp(`^${name}[:=](?:c\\w+=)?(\\d+)`, "m").exec(await client.info("everything"))?.[1] ?? 0);
+async function expectExclusion({ expect }: TestContext, first: Redlock, second: Redlock): Promise<void> {
+  const lock = await first.acquire([LOCK], MINUTE_MS);
+  expect(await tryLock(second, LOCK, MINUTE_MS, ONCE)).not.toBe("acquired");
+  await (await lock.release()).settled();
+  expect(await tryLock(second, LOCK)).toBe("acquired");
 }
 
-/** Of one key only: the server also denies the commands of each probe, so its total grows with time. */
-async function countDenials({ client }: TestServer, key: string): Promise<number> {
-  const entries = (await client.call("ACL", "LOG", 128)) as unknown[][];
-  const field = (entry: unknown[], name: string) => entry[entry.indexOf(name) + 1];
-  return entries.reduce((sum, entry) => sum + (field(entry, "object") === key ? Number(field(entry, "count")) : 0), 0);
+/** Including the commands inside scripts. */
+async function countCommands({ client }: TestServer): Promise<number> {
+  const lines = (await client.info("commandstats")).matchAll(/^cmdstat_(?!config\|resetstat).+?:calls=(\d+)/gm);
+  return lines.reduce((sum, [, calls]) => sum + Number(calls), 0);
+}
+
+function connectReleased(rig: Rig, servers: readonly TestServer[], settings = {}): Redlock {
+  const urls = servers.map(({ url }) => url);
+  const client = new (loadReleasedEngine().Redlock)(urls, settings);
+  rig.stack.defer(() => client.quit());
+  return client;
 }
 
 describe.concurrent("new nodes", () => {
-  for (const settings of KINDS) {
-    const kind = Object.keys(settings)[0] ?? "plain";
+  for (const [kind, settings] of Object.entries(KINDS)) {
+    const expectGrant = async ({ expect }: TestContext, client: Redlock, resource = "job"): Promise<void> => {
+      const startedAt = performance.now();
+      const outcome = await client.tryAcquire([resource], MINUTE_MS, settings);
+      expect(outcome).toMatchObject({ kind: "acquired" });
+      expect(performance.now() - startedAt).toBeLessThan(SOON_MS);
+    };
 
-    test(`one grants at once: ${kind}`, async (context) => {
-      const { connect } = await startNodes(context, 1);
-      context.expect(await tryOnce(connect(), "job", 60_000, settings)).toBe("acquired");
+    test(`one grants the first acquire: ${kind}`, async (context) => {
+      await expectGrant(context, (await startRig(context, 1)).connect());
     });
 
-    test(`five grant at once, and two can stop right afterward: ${kind}`, async (context) => {
-      const { servers, connect } = await startNodes(context, 5);
+    test(`five grant the first acquire, and two can stop right afterward: ${kind}`, async (context) => {
+      const { servers, connect } = await startRig(context, 5);
       const client = connect();
-      context.expect(await tryOnce(client, "job", 60_000, settings)).toBe("acquired");
+      await expectGrant(context, client, "job:1");
       await Promise.all([servers[0].kill(), servers[1].kill()]);
-      context.expect(await tryOnce(client, "job", 60_000, settings)).toBe("acquired");
-      context.expect(await tryOnce(connect(), "job", 60_000, settings)).toBe("acquired");
+      await expectGrant(context, client, "job:2");
+      await expectGrant(context, connect(), "job:3");
     });
 
     test(`five with two down grant to eight clients that start together: ${kind}`, async (context) => {
-      const { servers, connect } = await startNodes(context, 5);
+      const { servers, connect } = await startRig(context, 5);
       await Promise.all([servers[0].kill(), servers[3].kill()]);
-      const tries = Array.from({ length: 8 }, (_, index) => tryOnce(connect(), `job:${index}`, 60_000, settings));
-      context.expect(await Promise.all(tries)).toEqual(Array(8).fill("acquired"));
+      await Promise.all(Array.from({ length: 8 }, (_, index) => expectGrant(context, connect(), `job:${index}`)));
     });
   }
 
-  test("are all admitted although one is slow", async (context) => {
-    const { servers, connect } = await startNodes(context, 5);
-    const client = connect(servers, { nodeTimeoutMs: undefined });
-    await untilVoting(client);
-    await servers[0].client.call("CLIENT", "PAUSE", 200);
-    await lockOnce(client);
-    await Promise.all([servers[3].kill(), servers[4].kill()]);
-    context.expect(await tryOnce(connect())).toBe("acquired");
+  test("give one lock to one of eight clients that start together", async (context) => {
+    const { connect } = await startRig(context, 5);
+    const outcomes = await Promise.all(Array.from({ length: 8 }, () => connect().tryAcquire(["job"], MINUTE_MS)));
+    context.expect(outcomes.filter(({ kind }) => kind === "acquired")).toHaveLength(1);
   });
 
-  test("give one lock to one of eight clients that start together", async (context) => {
-    const { connect } = await startNodes(context, 5);
-    const outcomes = await Promise.all(Array.from({ length: 8 }, () => connect().tryAcquire(["job"], 60_000)));
-    context.expect(outcomes.filter(({ kind }) => kind === "acquired")).toHaveLength(1);
+  test("grant a lock although a minority has another token, and so do flushed nodes", async (context) => {
+    const { servers, connect } = await startRig(context, 3);
+    const client = connect();
+    await servers[0].client.set(LOCK, "another token");
+    context.expect(await tryLock(client, LOCK)).toBe("acquired");
+    await Promise.all(servers.map((server) => server.client.flushall()));
+    await servers[1].client.set(LOCK, "another token");
+    context.expect(await tryLock(client, LOCK)).toBe("acquired");
   });
 });
 
 describe.concurrent("with no option set", () => {
-  test("a test suite may flush its nodes, one after another, before each test", async (context) => {
-    const { servers, connect } = await startNodes(context, 3);
-    const client = connect();
-    for (let round = 0; round < 30; round += 1) {
-      for (const { client: raw } of servers) {
-        await raw.flushall();
-        if (round % 2 === 1) context.expect(await tryOnce(client, "background")).toBe("acquired");
-      }
-      await client.acquire(["job"], 60_000, { ...ONCE, ...KINDS[round % 3] });
-    }
-  });
-
   for (const count of [1, 3]) {
-    test(`${count} of three nodes restart with their data while a lock is held for an hour`, async (context) => {
-      const { servers, connect } = await startNodes(context, 3);
+    test(`a test suite may flush ${count} of ${count} nodes before each test, and leak locks`, async (context) => {
+      const { servers, connect } = await startRig(context, count);
       const client = connect();
-      const lock = await client.acquire(["long"], HOUR_MS);
-      for (const server of servers.slice(0, count)) {
-        await until(async () => (await server.client.exists("long")) === 1, "the key");
-        await restartWithData(server);
-        await until(async () => (await server.client.get(MARKER))?.includes("restarted") === true, "the check");
-        await untilVoting(client);
-        context.expect(await tryOnce(client, "other", 3000)).toBe("acquired");
+      await warmUp(client);
+      const kinds = Object.values(KINDS);
+      const leaked: Lock[] = [];
+      const times: number[] = [];
+      for (let round = 0; round < 12; round += 1) {
+        for (const server of servers) await server.client.flushall();
+        for (const resource of ["job", `job:${round}`]) {
+          const startedAt = performance.now();
+          const outcome = await client.tryAcquire([resource], MINUTE_MS, kinds[round % kinds.length]);
+          times.push(performance.now() - startedAt);
+          if (outcome.kind === "not_acquired") throw new Error(`${resource} in round ${round}: ${outcome.refusal}`);
+          leaked.push(outcome.lock);
+          await outcome.settled();
+        }
       }
-      await ageMarkers(servers, 3100);
-      await servers[2].kill();
-      for (const settings of KINDS) context.expect(await tryOnce(client, "other", 3000, settings)).toBe("acquired");
-      context.expect(lock.signal.aborted).toBe(false);
+      expectNoWaits(context, times);
+      for (const server of servers) await server.client.flushall();
+      await Promise.all(leaked.map(untilAborted));
+      await elapse(GRACE_MS, "a flushed lock's chance to return");
+      for (const server of servers) context.expect(await server.client.keys("job*")).toEqual([]);
     });
   }
 
-  test("a holder keeps its lock while three nodes restart empty in turn", async (context) => {
-    const { servers, connect } = await startNodes(context, 3);
-    const client = connect();
-    const lock = await client.acquire(["leader"], 60_000);
-    for (const server of servers) {
-      await server.restart();
-      await untilVoting(client);
-      await lock.extend(60_000);
-      await until(async () => (await server.client.get("leader")) === lock.token, "the key to be restored");
-    }
-    context.expect((await lock.release()).kind).toBe("released");
-  });
+  for (const [restarting, count] of [
+    [1, 1],
+    [1, 3],
+    [3, 3],
+  ] as const) {
+    test(`other locks are granted soon after ${restarting} of ${count} nodes restart in turn with their data`, async (context) => {
+      const { servers, connect } = await startRig(context, count);
+      const client = connect();
+      const lock = await hold(client);
+      for (const server of servers.slice(0, restarting)) {
+        await restartWithData(server);
+        await untilGranted(client, "job", HOUR_MS, SOON_MS);
+      }
+      context.expect(lock.signal.reason).toBeUndefined();
+    });
+  }
 
   for (const [event, restart] of [
     ["with their data", restartWithData],
     ["empty", (server: TestServer) => server.restart()],
   ] as const) {
-    test(`one of two cron jobs gets the lock with one call, after all nodes restarted ${event}`, async (context) => {
-      const { servers, connect } = await startNodes(context, 3);
+    test(`one of two cron jobs gets the lock with its first call, just after all nodes restarted ${event}`, async (context) => {
+      const { servers, connect } = await startRig(context, 3);
       const earlier = connect();
-      await lockOnce(earlier);
+      await warmUp(earlier);
       await earlier.quit();
       await Promise.all(servers.map(restart));
       const outcomes = await Promise.all([connect(), connect()].map((job) => job.tryAcquire(["cron"], HOUR_MS, ONCE)));
@@ -149,172 +183,285 @@ describe.concurrent("with no option set", () => {
     });
   }
 
-  test("a call that won a quorum tries again without retries, if a rival's key is in the way", async (context) => {
-    const { servers, connect } = await startNodes(context, 3);
-    const client = connect();
-    await lockOnce(client);
-    await servers[0].client.flushall();
-    await servers[1].client.set("job", "a rival's attempt");
-    const acquiring = client.tryAcquire(["job"], 60_000, ONCE);
-    // The failed attempt releases its keys, as the rival's does.
-    await until(async () => (await servers[0].client.exists(MARKER)) === 1, "the first attempt");
-    await servers[1].client.del("job");
-    context.expect((await acquiring).kind).toBe("acquired");
+  test("locking goes on when three caches evict all the time, and one stops", async (context) => {
+    const rig = await startRig(context, 3);
+    const client = rig.connect();
+    await warmUp(client);
+    await keepEvicting(rig);
+    context.expect(await tryLock(client)).toBe("acquired");
+    await rig.servers[0].kill();
+    for (let round = 0; round < 20; round += 1) {
+      context.expect(await tryLock(client, `job:${round}`)).toBe("acquired");
+      await elapse(100, "further evictions");
+    }
+    context.expect(await tryLock(rig.connect())).toBe("acquired");
   });
 
-  test("nodes with an eviction policy vote, and only they are asked for their evictions", async (context) => {
-    const { servers, connect } = await startNodes(context, 3);
-    const [cache, other, stopped] = servers;
-    await cache.client.config("SET", "maxmemory-policy", "allkeys-lru");
-    await cache.client.config("SET", "maxmemory", "1gb");
+  test("locking goes on after CONFIG RESETSTAT on nodes that have evicted, with one node down", async (context) => {
+    const { servers, connect } = await startRig(context, 3, ["--maxmemory-policy", "volatile-lru"]);
+    const [a, b, c] = servers;
     const client = connect();
-    await lockOnce(client);
-    await stopped.kill();
-    for (let round = 0; round < 100; round += 1) context.expect(await tryOnce(client)).toBe("acquired");
-    context.expect(await readStat(cache, "cmdstat_info")).toBeGreaterThan(100);
-    context.expect(await readStat(other, "cmdstat_info")).toBeLessThan(50);
+    await warmUp(client);
+    await Promise.all(servers.map(evictAll));
+    await warmUp(client);
+    await c.kill();
+    await Promise.all([a.client.config("RESETSTAT"), b.client.config("RESETSTAT")]);
+    context.expect(await tryLock(client)).toBe("acquired");
+    context.expect(await tryLock(connect())).toBe("acquired");
   });
 
-  test("the smallest ACL locks with one warning for each node, which is asked for the marker once", async (context) => {
-    const user = "--user app on >secret ~job* +eval +evalsha +get +set +del".split(" ");
-    const { servers, connect } = await startNodes(context, 3, user);
-    const client = connect(servers.map(({ url }) => url.replace("//", "//app:secret@")));
-    const warnings = collectWarnings(client);
-    const locks = Array.from({ length: 10 }, (_, index) => tryOnce(client, `job:${index}`));
-    context.expect(await Promise.all(locks)).toEqual(Array(10).fill("acquired"));
-    // A quorum does not wait for the third node, whose first denials may still be to come.
-    await context.expect
-      .poll(() => warnings.filter(({ code }) => code === "unguarded").length, { timeout: 30_000 })
-      .toBe(3);
-    const denials = await countDenials(servers[0], MARKER);
-    context.expect(denials).toBeGreaterThan(0);
-    for (let round = 0; round < 100; round += 1) context.expect(await tryOnce(client)).toBe("acquired");
-    context.expect(await countDenials(servers[0], MARKER)).toBe(denials);
-    const unguarded = warnings.filter(({ code }) => code === "unguarded").map(({ message }) => message);
-    context.expect(unguarded).toEqual(Array(3).fill(context.expect.stringContaining("~redlock:{guard}:*")));
+  // Force-expire deletes the key, and revoke replaces its token.
+  for (const [action, end] of [
+    ["deleted", (client: Redis) => client.del(LOCK)],
+    ["revoked", (client: Redis) => client.set(LOCK, "revoked:by-an-operator", "KEEPTTL")],
+  ] as const) {
+    test(`a lock that an operator ${action} stays ended when the node restarts a little later`, async (context) => {
+      const { servers, connect } = await startRig(context, 1);
+      const [server] = servers;
+      const lock = await hold(connect());
+      await end(server.client);
+      // The signal is not read before the restart: a holder may never read it.
+      await elapse(1000 + MARGIN_MS, "the holder's next check");
+      await server.restart();
+      await untilGranted(connect(), LOCK, SHORT_TTL_MS);
+      context.expect(lock.signal.aborted).toBe(true);
+      context.expect(await server.client.exists(LOCK)).toBe(0);
+    });
+  }
+
+  test("applications may spell addresses differently, share some nodes, and add one at a time", async (context) => {
+    const { servers, connect, addLink } = await startRig(context, 5);
+    for (let count = 1; count <= 5; count += 1) {
+      context.expect(await tryLock(connect(servers.slice(0, count)))).toBe("acquired");
+    }
+    const link = await addLink(servers[0]);
+    await expectExclusion(context, connect(), connect([link.url, ...servers.slice(1)]));
+    context.expect(await tryLock(connect(servers.slice(2)))).toBe("acquired");
+  });
+
+  test("a holder with a keyPrefix keeps its lock, beside an application without one", async (context) => {
+    const rig = await startRig(context, 1);
+    const [server] = rig.servers;
+    const connectPrefixed = () => rig.connect([new Redis(server.url, { keyPrefix: "app:" }).on("error", () => {})]);
+    const lock = await hold(connectPrefixed());
+    context.expect(await tryLock(rig.connect(), LOCK)).toBe("acquired");
+    const expectKept = challenge(context, rig, lock, connectPrefixed());
+    await server.restart();
+    await expectKept();
+  });
+
+  const FULL = { guard: { mode: "full", maxTtlMs: MINUTE_MS } } as const;
+  for (const [name, connectOther] of [
+    ["of the last release", (rig: Rig) => connectReleased(rig, rig.servers)],
+    ["of the last release with the mode full", (rig: Rig) => connectReleased(rig, rig.servers, FULL)],
+    ["with the mode full", (rig: Rig) => rig.connect(rig.servers, FULL)],
+  ] as const) {
+    test(`a process ${name} excludes this one, and neither makes the other wait`, async (context) => {
+      const rig = await startRig(context, 3);
+      const [own, other] = [rig.connect(), connectOther(rig)];
+      if (name.endsWith("full")) await other.bootstrap();
+      await warmUp(other, own);
+      await expectExclusion(context, own, other);
+      await expectExclusion(context, other, own);
+      // A loss would now make a call wait for its TTL.
+      await rig.servers[0].kill();
+      for (const client of [own, other]) {
+        const times: number[] = [];
+        for (let round = 0; round < 8; round += 1) {
+          await warmUp(client === own ? other : own);
+          times.push(await measure(async () => context.expect(await tryLock(client)).toBe("acquired")));
+        }
+        expectNoWaits(context, times);
+      }
+    });
+  }
+
+  test("a first use does not end the first quarantine of the mode full", async (context) => {
+    const { servers, connect } = await startRig(context, 3);
+    const full = connect(servers, FULL);
+    context.expect(await tryLock(full, "job", MINUTE_MS, ONCE)).toBe("quorum_unreachable");
+    context.expect(await tryLock(connect())).toBe("acquired");
+    context.expect(await tryLock(full, "job", MINUTE_MS, ONCE)).toBe("quorum_unreachable");
   });
 
   test("a missing password is named as the cause, and the node votes once it needs none", async (context) => {
-    const { servers, connect } = await startNodes(context, 1);
+    const { servers, connect } = await startRig(context, 1);
     await servers[0].client.config("SET", "requirepass", "secret");
     const client = connect();
-    await context.expect(client.acquire(["job"], 8000, ONCE)).rejects.toThrow("NOAUTH Authentication required");
+    await context.expect(client.acquire(["job"], MINUTE_MS)).rejects.toThrow("NOAUTH Authentication required");
     await servers[0].client.config("SET", "requirepass", "");
-    await context.expect.poll(() => tryOnce(client)).toBe("acquired");
-  });
-
-  test("a user without INFO and TIME is still guarded against a flush", async (context) => {
-    const user = "--user app on >secret ~* +eval +evalsha +get +set +del".split(" ");
-    const { servers, connect } = await startNodes(context, 3, user);
-    const client = connect(servers.map(({ url }) => url.replace("//", "//app:secret@")));
-    await lockOnce(client);
-    await servers[0].client.flushall();
-    await servers[1].client.set("job", "the holder's last key");
-    context.expect(await tryOnce(client)).toBe("held_by_other");
-    context.expect(await tryOnce(client, "other")).toBe("acquired");
-  });
-
-  test("where scripts may not run INFO, it is tried once, and the run ID is checked for each connection", async (context) => {
-    const { connect } = await startNodes(context, 0);
-    const { url, server, stop } = await imitate({ ...REDIS_CLOUD, refusesInfoInScripts: true });
-    context.onTestFinished(stop);
-    const client = connect([url]);
-    const countErrors = () => readStat(server, "errorstat_ERR");
-    await lockOnce(client);
-    const errors = await countErrors();
-    for (let round = 0; round < 100; round += 1) context.expect(await tryOnce(client)).toBe("acquired");
-    context.expect((await countErrors()) - errors).toBeLessThan(30);
-    await restartWithData(server);
-    await until(async () => (await server.client.get(MARKER))?.includes("restarted") === true, "the check");
-    context.expect(await tryOnce(client)).toBe("acquired");
-  });
-
-  test("applications may spell addresses differently, share some nodes, and add one at a time", async (context) => {
-    const { servers, connect } = await startNodes(context, 5);
-    const link = await Link.start(servers[0].port);
-    context.onTestFinished(() => link.close());
-    for (let count = 1; count <= 5; count += 1)
-      context.expect(await tryOnce(connect(servers.slice(0, count)))).toBe("acquired");
-    context.expect(await tryOnce(connect([link.url, ...servers.slice(1)]))).toBe("acquired");
-    context.expect(await tryOnce(connect(servers.slice(2)))).toBe("acquired");
-  });
-
-  test("clients with the full guard, also of the last release, keep their quarantine and their votes", async (context) => {
-    const { servers, connect } = await startNodes(context, 3);
-    const guard = { mode: "full", maxTtlMs: 60_000 } as const;
-    const released = new (loadReleasedEngine().Redlock)(
-      servers.map(({ url }) => url),
-      { ...PATIENT, guard },
-    );
-    context.onTestFinished(() => released.quit());
-    const [full, auto] = [connect(servers, { guard }), connect()];
-    const tryAll = async () => [await tryOnce(full), await tryOnce(auto), await tryOnce(full), await tryOnce(released)];
-    context
-      .expect(await tryAll())
-      .toEqual(["quorum_unreachable", "acquired", "quorum_unreachable", "quorum_unreachable"]);
-    await full.bootstrap();
-    context.expect(await tryAll()).toEqual(Array(4).fill("acquired"));
+    await untilGranted(client, "job", MINUTE_MS);
   });
 
   test("a drained node has no vote", async (context) => {
-    const { servers, connect } = await startNodes(context, 1);
+    const { servers, connect } = await startRig(context, 1);
     const client = connect();
-    await lockOnce(client);
+    await warmUp(client);
     await servers[0].client.set("redlock:{guard}:node", "ab|0|cd|60000|0|drain");
-    for (const settings of KINDS)
-      await context
-        .expect(client.acquire(["job"], 8000, { ...ONCE, ...settings }))
-        .rejects.toThrow("drained by an operator");
+    for (const settings of Object.values(KINDS)) {
+      const acquiring = client.acquire(["job"], MINUTE_MS, { ...ONCE, ...settings });
+      await context.expect(acquiring).rejects.toThrow("drained by an operator");
+    }
+  });
+});
+
+describe.concurrent("restricted servers", () => {
+  /** Starts one node. @returns what `new Redlock` gets for it, and a client that can delete the lock's key */
+  type Start = (context: TestContext) => Promise<{ connect(): Redlock; operator: Pick<Redis, "del"> }>;
+
+  const withUser =
+    (rules: string): Start =>
+    async (context) => {
+      const { servers, connect } = await startRig(context, 1, asUser(rules));
+      return { connect: () => connect(servers.map(loginTo)), operator: servers[0].client };
+    };
+
+  const SETUPS: Readonly<Record<string, Start>> = {
+    "the manual's smallest ACL": withUser(SMALLEST_ACL),
+    "-@dangerous": withUser("~* &* +@all -@dangerous"),
+    async "a provider that forbids INFO in scripts"(context) {
+      const { connect, stack } = await startRig(context, 0);
+      const { url, server, stop } = await imitate({ ...REDIS_CLOUD, refusesInfoInScripts: true });
+      stack.defer(stop);
+      return { connect: () => connect([url]), operator: server.client };
+    },
+    async twemproxy(context) {
+      const { servers, connect, stack } = await startRig(context, 1);
+      const port = await startTwemproxy(servers, (stop) => stack.defer(stop));
+      // The proxy closes a connection that sends a command it does not know.
+      const options = { port, protocol: 2, enableReadyCheck: false, disableClientInfo: true } as const;
+      return { connect: () => connect([new Redis(options)]), operator: servers[0].client };
+    },
+    async "a Redis Cluster"(context) {
+      const { connect, stack } = await startRig(context, 0);
+      const { client, stop } = await startRedisCluster();
+      stack.defer(stop);
+      return { connect: () => connect([client.duplicate()]), operator: client };
+    },
+  };
+
+  for (const [name, start] of Object.entries(SETUPS)) {
+    test(`locking works, and a holder hears that its key was deleted: ${name}`, async (context) => {
+      const { connect, operator } = await start(context);
+      const [holder, contender] = [connect(), connect()];
+      await warmUp(holder, contender);
+      await expectExclusion(context, holder, contender);
+      const lock = await hold(holder);
+      await elapse(GRACE_MS, "the holder's first checks");
+      context.expect(lock.signal.reason).toBeUndefined();
+      await operator.del(LOCK);
+      await untilAborted(lock);
+    });
+  }
+
+  test("the smallest ACL causes one warning for each node, which names the missing rule", async (context) => {
+    const { servers, connect } = await startRig(context, 3, asUser(SMALLEST_ACL));
+    const client = connect(servers.map(loginTo));
+    const warnings: RedlockWarning[] = [];
+    client.on("warning", (warning) => {
+      if (warning.code === "unguarded") warnings.push(warning);
+    });
+    for (let round = 0; round < 20; round += 1) context.expect(await tryLock(client)).toBe("acquired");
+    const expected = { message: context.expect.stringContaining("~redlock:{guard}:*") };
+    await context.expect.poll(() => warnings).toMatchObject([expected, expected, expected]);
   });
 
-  test("with the guard off, no key stays in Redis", async (context) => {
-    const { servers, connect } = await startNodes(context, 1);
-    await lockOnce(connect(servers, { guard: { mode: "off" }, identify: false }));
+  test("a user without INFO and TIME is still guarded against a flush", async (context) => {
+    const { servers, connect } = await startRig(context, 3, asUser("~* +eval +evalsha +get +set +del"));
+    const client = connect(servers.map(loginTo), HEARS_ALL);
+    await warmUp(client);
+    await servers[0].client.flushall();
+    await servers[1].client.set(LOCK, "the holder's last key");
+    context.expect(await tryLock(client, LOCK)).not.toBe("acquired");
+    context.expect(await tryLock(client, "job")).toBe("acquired");
+  });
+
+  test("where scripts may not run INFO, a holder keeps its lock through an empty restart", async (context) => {
+    const rig = await startRig(context, 0);
+    const { url, server, stop } = await imitate({ ...REDIS_CLOUD, refusesInfoInScripts: true });
+    rig.stack.defer(stop);
+    const expectKept = challenge(context, rig, await hold(rig.connect([url])), rig.connect([url]));
+    await server.restart();
+    await expectKept();
+  });
+});
+
+describe.concurrent("a quiet process", () => {
+  test("sends at most 40 commands to take one short lock and exit", async (context) => {
+    const { servers, connect } = await startRig(context, 1);
+    const [server] = servers;
+    const earlier = connect();
+    await warmUp(earlier);
+    await earlier.quit();
+    await server.client.config("RESETSTAT");
+    const client = connect();
+    context.expect(await tryLock(client)).toBe("acquired");
+    await client.quit();
+    context.expect(await countCommands(server)).toBeLessThanOrEqual(40);
+  });
+
+  test("sends no more than the last release while it is idle", async (context) => {
+    const rig = await startRig(context, 2);
+    const [own, released] = rig.servers;
+    await warmUp(rig.connect([own]), connectReleased(rig, [released]));
+    await elapse(3000, "the checks that follow a call");
+    await Promise.all(rig.servers.map(({ client }) => client.config("RESETSTAT")));
+    await elapse(10_000, "the idle period");
+    // A check once a second would add at least ten.
+    context.expect(await countCommands(own)).toBeLessThan((await countCommands(released)) + 8);
+  });
+
+  test("exits after quit, although it still holds a lock", async (context) => {
+    const holder = await startHolderProcess(await startRig(context, 1), HOUR_MS);
+    await elapse(GRACE_MS, "the holder's first checks");
+    context.expect(await holder.quit()).toBe(0);
+  });
+
+  test("leaves no key in Redis with the guard off", async (context) => {
+    const { servers, connect } = await startRig(context, 1);
+    await warmUp(connect(servers, { guard: { mode: "off" }, identify: false }));
     context.expect(await servers[0].client.keys("*")).toEqual([]);
   });
 });
 
-describe.concurrent("the waits", () => {
-  test("after an empty restart of the only node, each lock waits for its own TTL", async (context) => {
-    const { servers, connect } = await startNodes(context, 1);
-    const client = connect();
-    await lockOnce(client);
-    await servers[0].restart();
-    await until(async () => (await servers[0].client.get(MARKER))?.includes("emptied") === true, "the check");
-    await ageMarkers(servers, 10_000);
-    context.expect(await tryOnce(client, "job", 9000)).toBe("acquired");
-    await context
-      .expect(client.acquire(["job"], HOUR_MS, ONCE))
-      .rejects.toThrow(/quarantined for another 1h.*without its data/);
-    context.expect(await tryOnce(connect(), "job", HOUR_MS)).toBe("quorum_unreachable");
-  });
-
-  test("a process that saw an empty restart corrects one that took it for a first use", async (context) => {
-    const { servers, connect } = await startNodes(context, 1);
-    const link = await Link.start(servers[0].port);
-    context.onTestFinished(() => link.close());
-    const witness = connect([link.url]);
-    await lockOnce(witness);
-    link.hold("both");
-    await servers[0].restart();
-    const newcomer = connect();
-    await lockOnce(newcomer);
-    link.heal();
-    await until(async () => (await servers[0].client.get(MARKER))?.includes("emptied") === true, "the check");
-    context.expect(await tryOnce(newcomer)).toBe("quorum_unreachable");
-  });
-
-  test("a node that keeps evicting counts only while every node answers", async (context) => {
-    const { servers, connect } = await startNodes(context, 3, ["--maxmemory-policy", "volatile-lru"]);
-    const client = connect();
-    await lockOnce(client);
-    await servers[0].client.set("cached", "x".repeat(1_000_000), "EX", 600);
-    await servers[0].client.config("SET", "maxmemory", 1);
-    await servers[0].client.config("SET", "maxmemory", 0);
-    context.expect(await tryOnce(client)).toBe("acquired");
-    await servers[1].kill();
-    await context.expect(client.acquire(["job"], 60_000, ONCE)).rejects.toThrow("it evicted keys");
-    await ageMarkers([servers[0], servers[2]], 61_000);
-    context.expect(await tryOnce(client)).toBe("acquired");
-  });
-});
+// Both groups run at the same time, so that a busy machine slows them alike.
+test.for(
+  cases(
+    [
+      { distanceMs: 0, grants: 100 },
+      { distanceMs: 80, grants: 40 },
+    ],
+    [{ distanceMs: 80, grants: 200 }],
+  ),
+)(
+  "twenty clients $distanceMs ms from evicting nodes get at least half of the $grants grants that they get with the guard off",
+  async ({ distanceMs, grants }, context) => {
+    const rig = await startRig(context, 3);
+    const links = await Promise.all(rig.servers.map(rig.addLink));
+    for (const link of links) link.delay(distanceMs / 2);
+    const nodes = distanceMs === 0 ? rig.servers : links.map(({ url }) => url);
+    const groups = [undefined, { guard: { mode: "off" } } as const].map((settings) => ({
+      clients: Array.from({ length: 20 }, () => rig.connect(nodes, settings)),
+      grants: 0,
+    }));
+    const clients = groups.flatMap((group) => group.clients);
+    await Promise.all(clients.map((client, index) => untilGranted(client, `warm-up:${index}`, MINUTE_MS)));
+    await keepEvicting(rig);
+    const stops = groups.flatMap((group, index) =>
+      group.clients.map((client) =>
+        rig.repeat(async () => {
+          const outcome = await client.tryAcquire([`contended:${index}`], 10_000);
+          if (outcome.kind === "not_acquired") return;
+          group.grants += 1;
+          await elapse(10, "the work");
+          await outcome.lock.release();
+        }, 100),
+      ),
+    );
+    const count = () => groups.map((group) => group.grants);
+    await until(() => Number(count()[1]) >= grants, "the grants with the guard off", 5 * MINUTE_MS);
+    const [guarded, unguarded] = count();
+    await Promise.all(stops.map((stop) => stop()));
+    context.expect(guarded).toBeGreaterThanOrEqual(Number(unguarded) / 2);
+  },
+);

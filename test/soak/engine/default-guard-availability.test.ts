@@ -1,0 +1,1 @@
+import "../../ci/engine/default-guard-availability.test";
