@@ -32,6 +32,8 @@ interface KeyState {
   readonly marker: Marker | undefined;
   /** When the check with this answer began, monotonic. Left out for the vote of the acquire. */
   readonly checkedAt?: number;
+  /** The `nextSerial` at which the reclaim with this answer was sent. An earlier check may be processed after it. */
+  readonly reclaimedAs?: number;
   /** The keys went without a loss, so somebody deleted or replaced them. */
   readonly isDeleted?: boolean;
   /** A restart has taken the keys, and they can be reclaimed until this time, monotonic. */
@@ -126,6 +128,7 @@ export class LockWatch {
     const locks = holdings.map((holding) => this.#find(holding));
     // Until the answer is in, so that a silent node is tried at each tick.
     node.isUrgent = true;
+    const checkedAs = nextSerial();
     const readings = await guard.check(
       holdings.map(({ resources, token }) => ({ resources, token })),
       round.serial,
@@ -135,6 +138,7 @@ export class LockWatch {
     for (const [position, lock] of locks.entries()) {
       const [answer, before] = [readings[position], lock.keys[index]];
       round.checked.add(lock);
+      if ((before?.reclaimedAs ?? 0) > checkedAs) continue;
       if (!isKeyAnswer(answer) || before === undefined) isComplete = false;
       else if (!hasRestarted(lock.holding, before.marker, answer.marker)) record(lock, index, answer, checkedAt);
       else {
@@ -148,10 +152,11 @@ export class LockWatch {
       }
     }
     const valid = reclaims.filter(({ holding }) => holding.remaining() > 0);
+    const reclaimedAs = nextSerial();
     const results = valid.length === 0 ? [] : await guard.check(valid.map((lock) => this.#toReclaim(lock)));
     for (const [position, lock] of valid.entries()) {
       const answer = results[position];
-      if (isKeyAnswer(answer)) lock.keys[index] = { answer, marker: answer.marker, checkedAt };
+      if (isKeyAnswer(answer)) lock.keys[index] = { answer, marker: answer.marker, checkedAt, reclaimedAs };
       else isComplete = false;
     }
     node.isUrgent = !isComplete;
