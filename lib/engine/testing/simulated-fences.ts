@@ -30,6 +30,18 @@ export class SimulatedFences {
     this.#highWater ??= fence;
   }
 
+  /** Raises the counters that exist, which may be from before a loss. */
+  raiseAll(fence: number): void {
+    this.#set([...this.#byResource.keys()], fence);
+  }
+
+  /** As `raise`, also on a server that must get its counters restored before it issues a fence. */
+  reclaim(resources: readonly string[], fence: number): void {
+    const isLost = this.#highWater === null;
+    this.#set(resources, fence);
+    if (isLost) this.#highWater = null;
+  }
+
   #set(resources: readonly string[], fence: number): void {
     for (const resource of resources) {
       this.#byResource.set(resource, Math.max(fence, this.#byResource.get(resource) ?? 0));

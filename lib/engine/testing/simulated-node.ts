@@ -115,6 +115,11 @@ export class SimulatedNode implements LockNode {
     return this.send((store) => store.restoreFence(request), request);
   }
 
+  /** The time on the client's clock. */
+  now(): number {
+    return this.#link.clientClock.now();
+  }
+
   /** Sets an extra delay of `ms` in each direction, replacing the previous one. */
   delay(ms: number): void {
     this.#extraMs = ms;

@@ -27,6 +27,12 @@ export class SimulatedQueues {
     return this.#waiters.get(resource)?.get(waiter)?.token ?? null;
   }
 
+  /** Whether a key with this token and TTL was only handed to a waiter, who has not acquired it yet. */
+  isHandedOver(resource: string, token: string | null, leftMs: number): boolean {
+    const waiters = [...(this.#waiters.get(resource)?.values() ?? [])];
+    return waiters.some((waiter) => waiter.token === token && leftMs <= waiter.handOverMs);
+  }
+
   /** Adds the waiter, or updates it. @returns false when a later round has already arrived */
   join(
     resource: string,

@@ -1,4 +1,5 @@
 import type { Clock, Fingerprint, NodeId } from "@/lib/engine/core";
+import { NEVER, type ServerInfo } from "./simulated-marker";
 import { SimulatedNode } from "./simulated-node";
 import { SimulatedStore } from "./simulated-store";
 import type { SimulatedClock } from "./test-clock";
@@ -21,6 +22,8 @@ export class SimulatedServer {
   readonly id: NodeId;
   /** The server's keys, which a test can read and change. */
   readonly store: SimulatedStore;
+  /** What the guard mode `auto` compares its marker with. A start with all keys loses nothing, and continues the run. */
+  info: ServerInfo = { run: "0", startedAt: NEVER, evicted: 0 };
   readonly #clock: SimulatedClock;
   readonly #quarantineMs: number;
   readonly #connections: SimulatedNode[] = [];
@@ -28,6 +31,7 @@ export class SimulatedServer {
   #knowsScripts = true;
   #steppedMs = 0;
   readonly #onStop: (() => void)[] = [];
+  readonly #onChange: (() => void)[] = [];
 
   constructor({ id, clock, fingerprint, clockRate = 1, quarantineMs = 0 }: SimulatedServerOptions) {
     this.id = id;
@@ -81,6 +85,7 @@ export class SimulatedServer {
     if (this.#state !== "hung") return;
     this.#state = "up";
     for (const connection of this.#connections) connection.serve();
+    this.#reportChange();
   }
 
   /** Takes the server down until `start`. Connections close, and waiting requests and replies in transit are lost. */
@@ -95,19 +100,31 @@ export class SimulatedServer {
     this.#onStop.push(callback);
   }
 
+  /** Calls `callback` after every `start`, `wake` and `forgetVotes`. */
+  onChange(callback: () => void): void {
+    this.#onChange.push(callback);
+  }
+
+  #reportChange(): void {
+    if (this.#state === "up") for (const callback of this.#onChange) callback();
+  }
+
   /** Restarts a stopped server with its keys, or without them if `isEmpty` is true (default false). */
   start({ isEmpty = false }: { readonly isEmpty?: boolean } = {}): void {
     if (this.#state !== "down") return;
+    if (isEmpty) this.forgetVotes();
+    if (isEmpty) this.info = { run: `${Number(this.info.run) + 1}`, startedAt: this.now(), evicted: 0 };
     this.#state = "up";
     this.#knowsScripts = false;
-    if (isEmpty) this.forgetVotes();
     for (const connection of this.#connections) connection.resume();
+    this.#reportChange();
   }
 
   /** Deletes every key, as FLUSHALL does. The restart guard, if there is one, detects that. */
   forgetVotes(): void {
     this.store.clear();
     if (this.#quarantineMs > 0) this.store.quarantine(this.#quarantineMs);
+    this.#reportChange();
   }
 
   /** Moves the server's clock forward by `ms`, or back if negative, so that keys expire earlier or later. */

@@ -1,6 +1,7 @@
 import type {
   AcquireRequest,
   AcquireVote,
+  CheckedLock,
   ExtendRequest,
   ExtendVote,
   Fault,
@@ -19,6 +20,7 @@ import type {
   Token,
 } from "@/lib/engine/core";
 import { SimulatedFences } from "./simulated-fences";
+import type { StoredMarker } from "./simulated-marker";
 import { type NextWaiter, SimulatedQueues } from "./simulated-queues";
 
 /** A key of a simulated server. */
@@ -31,6 +33,10 @@ export interface SimulatedKey {
   readonly expiresAt: number | null;
 }
 
+function inGracePeriod(forMs: number): Fault {
+  return { kind: "quarantined", forMs, reason: "it has restarted" };
+}
+
 /** The keys of one simulated server, and what its lock scripts do. */
 export class SimulatedStore {
   readonly #keys = new Map<string, SimulatedKey>();
@@ -39,6 +45,8 @@ export class SimulatedStore {
   #fences = new SimulatedFences();
   /** The queues of waiters for fair locks. */
   readonly queues = new SimulatedQueues();
+  /** The marker of the guard mode `auto`. Only a `GuardedNode` reads it. */
+  marker: StoredMarker | null = null;
   /** Called when a key was handed to a waiter. */
   onHandOver: (waiter: string, round: number) => void = () => {};
 
@@ -83,8 +91,9 @@ export class SimulatedStore {
     this.#keys.delete(resource);
   }
 
-  /** Deletes all keys, queues and fence counters. */
+  /** Deletes all keys, queues and fence counters, and the marker. */
   clear(): void {
+    this.marker = null;
     this.#keys.clear();
     this.queues.clear();
     this.#fences = new SimulatedFences();
@@ -95,13 +104,16 @@ export class SimulatedStore {
     this.#quarantinedUntil = this.#now() + ms;
   }
 
-  acquire(request: AcquireRequest): AcquireVote {
+  /** @param graceMs what is left of the grace period, in which only reclaims are written */
+  acquire(request: AcquireRequest, graceMs = 0): AcquireVote {
     const { resources, token, ttlMs, proposal, queue } = request;
     const fault = this.#quarantine();
     if (fault !== null) return fault;
     const [resource] = resources;
+    const own = queue !== undefined && resource !== undefined ? this.queues.tokenOf(resource, queue.waiter) : null;
+    const obstacle = this.#obstacle(resources, (key) => own !== null && key.value === own);
+    if (graceMs > 0 && obstacle === null) return inGracePeriod(graceMs);
     if (queue !== undefined && resource !== undefined) return this.#acquireQueued(resource, queue, request);
-    const obstacle = this.#obstacle(resources, () => false);
     if (obstacle !== null) return { kind: "refused", ...obstacle };
     const vote: AcquireVote = proposal === undefined ? { kind: "granted" } : this.#fences.issue(resources, proposal);
     if (vote.kind !== "granted") return vote;
@@ -109,10 +121,29 @@ export class SimulatedStore {
     return vote;
   }
 
-  extend({ resources, token, ttlMs, replaces = [] }: ExtendRequest): ExtendVote {
+  extend({ resources, token, ttlMs, replaces = [] }: ExtendRequest, graceMs = 0): ExtendVote {
+    if (graceMs > 0 && replaces.length > 0) return inGracePeriod(graceMs);
     const reason = this.#quarantine() ?? this.#otherThan([token, ...replaces], resources);
     if (reason !== null) return reason;
     for (const resource of resources) this.#lengthen(resource, token, ttlMs);
+    return { kind: "extended" };
+  }
+
+  /** As `check.lua`, or with `reclaim` as `reclaim.lua`. */
+  check({ resources, token, reclaim }: CheckedLock, graceMs: number): ExtendVote {
+    const mismatch = this.#otherThan([token], resources);
+    if (reclaim === undefined) return mismatch ?? { kind: "extended" };
+    const isWritable = (resource: string): boolean => {
+      const key = this.get(resource);
+      if (key === null || [token, ...reclaim.replaced].some((each) => each === key.value)) return true;
+      return this.queues.isHandedOver(resource, key.value, (key.expiresAt ?? Number.POSITIVE_INFINITY) - this.#now());
+    };
+    if (mismatch !== null && !(reclaim.mayWrite && graceMs > 0 && resources.every(isWritable))) return mismatch;
+    for (const resource of resources) {
+      if (mismatch === null) this.#lengthen(resource, token, reclaim.ttlMs);
+      else this.set(resource, token, reclaim.ttlMs);
+    }
+    if (reclaim.fence !== null) this.#fences.reclaim(resources, reclaim.fence);
     return { kind: "extended" };
   }
 
@@ -188,10 +219,12 @@ export class SimulatedStore {
     return this.#quarantine() ?? { kind: "high_water", fence: this.#fences.highWater };
   }
 
-  restoreFence({ fence }: Pick<RestoreFenceRequest, "fence">): RestoreFenceVote {
+  restoreFence({ fence, markerId }: Pick<RestoreFenceRequest, "fence" | "markerId">): RestoreFenceVote {
     const fault = this.#quarantine();
     if (fault !== null) return fault;
     this.#fences.restore(fence);
+    if (this.marker !== null) this.#fences.raiseAll(fence);
+    if (this.marker !== null && this.marker.id === markerId) this.marker = { ...this.marker, hasFences: true };
     return { kind: "restored" };
   }
 

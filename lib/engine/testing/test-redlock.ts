@@ -16,7 +16,8 @@ import {
 import { warnOfOption } from "../redis/option-warning";
 import { clearTimeout as clearRealTimeout, setTimeout as setRealTimeout } from "../redis/timers";
 import { SeededRandom } from "./seeded-random";
-import type { SimulatedNode } from "./simulated-node";
+import { GuardedNode } from "./simulated-guard";
+import { cleanMarker } from "./simulated-marker";
 import { SimulatedServer } from "./simulated-server";
 import { realClock, realNetworkClock, TestClock } from "./test-clock";
 
@@ -69,7 +70,12 @@ export function createWorld({ masters = 3, time = "real" }: Pick<TestRedlockOpti
     const fingerprint = (token: string) => asFingerprint(token.slice(0, 8));
     return new SimulatedServer({ id: nodeId(`master-${index + 1}`), clock, fingerprint });
   });
+  endWaits(servers);
   return { manual, masters: servers };
+}
+
+function endWaits(masters: readonly SimulatedServer[]): void {
+  for (const { store, info } of masters) store.marker = cleanMarker(info);
 }
 
 export function readWallClock({ manual }: World): number {
@@ -80,7 +86,7 @@ export function readWallClock({ manual }: World): number {
 export class TestRedlock extends RedlockClient {
   /**
    * The simulated masters. `stop()` takes one down, and `start()` brings it back with its keys, or without them with
-   * `{ isEmpty: true }`.
+   * `{ isEmpty: true }`. Holders then reclaim their locks, and other callers wait as on real nodes.
    */
   readonly masters: readonly SimulatedServer[];
   /** Always empty, because the simulation uses no Redis clients. */
@@ -152,13 +158,17 @@ function keepAliveFor<Result>(work: Promise<Result>): Promise<Result> {
 
 /** One client's connections to all masters. */
 class SimulatedGroup implements NodeGroup {
-  readonly nodes: readonly SimulatedNode[];
+  readonly nodes: readonly GuardedNode[];
   readonly firstContact = Promise.resolve();
   readonly #masters: readonly SimulatedServer[];
 
   constructor(masters: readonly SimulatedServer[]) {
     this.#masters = masters;
-    this.nodes = masters.map((master) => master.connect({ roundTripMs: 0 }));
+    this.nodes = masters.map((master) => {
+      const node = new GuardedNode(master, master.connect({ roundTripMs: 0 }));
+      master.onChange(() => node.announceReconnect());
+      return node;
+    });
   }
 
   onFault(listener: (error: Error) => void): void {
@@ -174,10 +184,11 @@ class SimulatedGroup implements NodeGroup {
   }
 
   async bootstrap(): Promise<readonly BootstrapResult[]> {
+    endWaits(this.#masters);
     return this.#masters.map(({ id }) => ({ node: id, kind: "done" }));
   }
 
   async close(): Promise<void> {
-    for (const node of this.nodes) node.isClosed = true;
+    for (const { link } of this.nodes) link.isClosed = true;
   }
 }

@@ -95,8 +95,8 @@ export const HOLDING_MUTANTS: readonly Mutant[] = [
     edits: [
       [
         "engine/testing/simulated-store.ts",
-        "extend({ resources, token, ttlMs, replaces = [] }: ExtendRequest): ExtendVote {",
-        "extend({ resources, token, ttlMs, replaces = [] }: ExtendRequest): ExtendVote {\n" +
+        "extend({ resources, token, ttlMs, replaces = [] }: ExtendRequest, graceMs = 0): ExtendVote {",
+        "extend({ resources, token, ttlMs, replaces = [] }: ExtendRequest, graceMs = 0): ExtendVote {\n" +
           "    for (const resource of resources) if (this.get(resource) !== null) this.set(resource, token, ttlMs);",
       ],
     ],

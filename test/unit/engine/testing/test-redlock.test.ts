@@ -78,6 +78,68 @@ describe("a test that moves the time", () => {
   });
 });
 
+describe.each([1, 3])("after a restart of all %i masters", (masters) => {
+  function restart(redlock: Pick<TestRedlock, "masters">, isEmpty: boolean): void {
+    for (const master of redlock.masters) master.stop();
+    for (const master of redlock.masters) master.start({ isEmpty });
+  }
+
+  test.each(["real", "manual"] as const)("with their keys, nobody waits in %s time", async (time) => {
+    const redlock = createTestRedlock({ time, masters, ...ONE_ATTEMPT });
+    const lock = await redlock.acquire("held", 60_000);
+    restart(redlock, false);
+    expect(await payOrder(redlock.connectAnother(ONE_ATTEMPT), "r")).toBe("paid");
+    expect((await lock.release()).kind).toBe("released");
+  });
+
+  test.each([createTestRedlock, createCompatTestRedlock])("without keys, a holder of %o reclaims", async (create) => {
+    const redlock = create({ time: "manual", masters });
+    const lock = await redlock.acquire(["r"], 60_000);
+    restart(redlock, true);
+    await redlock.advance(40_000);
+    await expect(redlock.connectAnother(ONE_ATTEMPT).acquire(["r"], 5000)).rejects.toThrow();
+    expect(redlock.masters.map(({ store }) => store.get("r")?.value)).toEqual(Array(masters).fill(lock.value));
+    await lock.extend(60_000);
+  });
+
+  test("without keys, a holder reclaims in real time", async () => {
+    const redlock = createTestRedlock({ masters });
+    const lock = await redlock.acquire("r", 60_000);
+    restart(redlock, true);
+    await lock.extend(60_000);
+    expect((await lock.release()).kind).toBe("released");
+  });
+
+  test.each([
+    [5000, 5000],
+    [86_400_000, 30_000],
+  ])("without keys, a lock with a TTL of %i waits %i ms", async (ttlMs, waitMs) => {
+    const redlock = createTestRedlock({ time: "manual", masters });
+    restart(redlock, true);
+    await redlock.advance(waitMs - 1);
+    expect(await redlock.tryAcquire("r", ttlMs)).toMatchObject({ refusal: "quorum_unreachable" });
+    await redlock.advance(1);
+    expect(await redlock.tryAcquire("r", ttlMs, { fencing: true })).toMatchObject({ kind: "acquired" });
+  });
+
+  test("without keys, bootstrap ends the wait", async () => {
+    const redlock = createTestRedlock({ time: "manual", masters });
+    restart(redlock, true);
+    expect(await redlock.tryAcquire("r", 5000)).toMatchObject({ kind: "not_acquired" });
+    await redlock.bootstrap();
+    expect(await redlock.tryAcquire("r", 5000)).toMatchObject({ kind: "acquired" });
+  });
+});
+
+test("in manual time, a flush ends a lock and makes nobody wait", async () => {
+  const redlock = createTestRedlock({ time: "manual" });
+  const { signal } = await redlock.acquire("r", 60_000);
+  for (const master of redlock.masters) master.forgetVotes();
+  await redlock.advance(0);
+  expect(signal.aborted).toBe(true);
+  expect(await redlock.tryAcquire("r", 60_000)).toMatchObject({ kind: "acquired" });
+});
+
 test("real time cannot be moved, and the error says how", () => {
   expect(() => createTestRedlock().advance(1)).toThrow('createTestRedlock({ time: "manual" })');
 });
