@@ -71,10 +71,7 @@ export class ClusterNode extends SendingNode {
     this.limits = new NodeLimits(nodeTimeoutMs);
     this.#cluster = SharedCluster.join(cluster, this.#user);
     this.#votes = new ClusterVotes(this.#send);
-    const check: AutoGuard["check"] = async (locks) => {
-      await this.#cluster.use();
-      return this.#votes.check(locks);
-    };
+    const check: AutoGuard["check"] = (locks) => this.#votes.check(locks);
     this.autoGuard = isGuardWanted ? { marker: undefined, check, onReconnect: () => () => {} } : undefined;
     const shared = this.#cluster;
     this.presences = new Presences({

@@ -76,7 +76,7 @@ test("after a shutdown no master has a lock of the process, and no connection is
   expect(await work).toBeInstanceOf(ShutdownError);
   expect(held.map((lock) => lock.remaining())).toEqual([0, 0, 0]);
   const keys = await Promise.all(servers.servers.map(({ client }) => client.keys("*")));
-  expect(keys.flat().filter((key) => !/^redlock:\{guard\}:(client|auto$)/.test(key))).toEqual([]);
+  expect(keys.flat().filter((key) => !/^redlock:\{guard\}:(client|losses$)/.test(key))).toEqual([]);
   await until(() => clients.every(({ status }) => status === "end"), "the given clients to end");
   for (const { client } of servers.servers) {
     await until(

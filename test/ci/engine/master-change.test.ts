@@ -1,4 +1,5 @@
 import { expect, test } from "vitest";
+import { ageMarkers, lockOnce } from "../../support/engine/default-guard";
 import { startContention } from "../../support/engine/master-change";
 import { until } from "../../support/until";
 
@@ -15,8 +16,11 @@ test("one master becomes three, one at a time, without two holders", async () =>
 });
 
 test("going from one master to three in one deployment gives two holders", async () => {
-  const { open, enter, log } = await startContention("auto");
+  const { open, enter, log, server } = await startContention("auto");
   const [old, young] = [open("a"), open("abc")];
+  // For its first minute on new nodes, a process hears every node.
+  await lockOnce(young);
+  await ageMarkers(["a", "b", "c"].map(server), 60_000);
   await until(async () => {
     await enter(old);
     await enter(young);

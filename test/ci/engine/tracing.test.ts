@@ -1,5 +1,7 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
+import { Redlock } from "@/lib/engine/redis";
 import { apiConsole } from "../../support/console/api-console";
+import { lockOnce } from "../../support/engine/default-guard";
 import { startWebhookReceiver, type WebhookReceiver } from "../../support/servers/webhook-receiver";
 import { until } from "../../support/until";
 
@@ -41,6 +43,9 @@ function votesOf(name: string, count = 3): readonly string[] | undefined {
 }
 
 test("each operation of the engine is a span, with the vote of each node below it", async () => {
+  // The first acquire on new servers sits out their grace period, and so has the votes of two attempts.
+  await using first = new AsyncDisposableStack();
+  await lockOnce(first.adopt(new Redlock(["a", "b", "c"].map((name) => server(name).url)), (own) => own.quit()));
   const { lock } = await acquire("orders:42", { ttlMs: 30_000 });
   const key = { token: lock?.token };
   await act("orders:42", "extend", { ...key, ttlMs: 30_000 });

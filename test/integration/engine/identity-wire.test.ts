@@ -192,7 +192,7 @@ test("identify: false and inspect write no record", async () => {
   const client = connect({ db: 3 });
   await create("hidden", client, { identify: false }).acquire(["plain"], 60_000);
   await create("reader", client).inspect("plain");
-  expect((await client.keys("*")).sort()).toEqual(["plain", "redlock:{guard}:auto"]);
+  expect((await client.keys("*")).sort()).toEqual(["plain", "redlock:{guard}:losses"]);
 });
 
 test("with minimal permissions the client has a name and records the denied subscription", async () => {
@@ -211,8 +211,8 @@ test("record and subscription return after an empty restart, without a new lock"
   await server.restart();
   await client.ping();
   await expect.poll(async () => (await readRecord(lock.value))?.runId ?? runId, PATIENT).not.toBe(runId);
-  await expect.poll(() => lock.remaining(), PATIENT).toBe(0);
-  expect(await ask(clientChannel(id), { kind: "report" })).toMatchObject({ holdCount: 0 });
+  await expect.poll(() => client.get("restart"), PATIENT).toBe(lock.value);
+  expect(await ask(clientChannel(id), { kind: "report" })).toMatchObject({ holdCount: 1 });
 });
 
 test("a Cluster client is recorded and replies", async () => {

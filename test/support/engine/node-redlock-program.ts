@@ -29,7 +29,6 @@ export async function runNodeRedlockProgram(library: Library, clients: readonly 
       ...(await Promise.all(
         [1.5, Number.NaN, "100"].map((ttl) => messageOf(() => redlock.acquire(["r"], ttl as number))),
       )),
-      await messageOf(() => redlock.using(["r"], 5000, {}, undefined as never)),
       await messageOf(async () => new Redlock([])),
     ],
     size: redlock.clients.size,

@@ -1,12 +1,8 @@
-// Which overlaps the default guard does not promise to prevent, see docs/guarantees.md. All locks of a run have the
-// same TTL, so the exception for different TTLs never applies.
+// Which overlaps the default guard does not promise to prevent, see docs/guarantees.md.
 
 import { type Interval, intervalsOf, type Overlap } from "@/lib/lab";
 import { claimRecords, type FaultRecord } from "./history";
 import type { KeyReading } from "./key-watch";
-
-/** The ten seconds in which a node counts as new, and two for a client to find its marker missing. */
-const JUST_LOST_MS = 12_000;
 
 /** A node lost all its data at some moment of this period. The start of a run counts too. */
 export interface DataLoss {
@@ -22,11 +18,8 @@ export interface NodeFacts {
   readonly readings: readonly KeyReading[];
 }
 
-/**
- * - `no_key`: no node had the first holder's key any longer.
- * - `new_quorum`: a quorum had just lost its markers. No other node answered, and none that had the key.
- */
-export type Exception = "no_key" | "new_quorum";
+/** `no_key`: no node that answered had the first holder's key. */
+export type Exception = "no_key";
 
 export interface JudgedOverlap extends Overlap {
   /** Null: the overlap breaks the promise. */
@@ -40,7 +33,6 @@ export interface JudgedOverlap extends Overlap {
 /** One overlap for each lock that was granted while others held it: one that breaks the promise, if there is any. */
 export function judgeOverlaps(records: readonly FaultRecord[], facts: NodeFacts): readonly JudgedOverlap[] {
   const votes = new Map(records.flatMap((record) => (record.kind === "votes" ? [[record.id, record] as const] : [])));
-  const quorum = Math.floor(facts.nodes / 2) + 1;
   const nodes = Array.from({ length: facts.nodes }, (_, node) => node);
 
   const judge = (first: Interval, second: Interval): JudgedOverlap => {
@@ -52,10 +44,7 @@ export function judgeOverlaps(records: readonly FaultRecord[], facts: NodeFacts)
     if (token === undefined || answered === undefined) return { ...overlap, exception: null, keyOn: [], answered: [] };
     const key = { resource: first.resource, token };
     const keyOn = nodes.filter((node) => hadKey(facts, node, key, second.fromMs));
-    if (keyOn.length === 0) return { ...overlap, exception: "no_key", keyOn, answered };
-    const emptied = nodes.filter((node) => hasLostData(facts, node, second.fromMs - JUST_LOST_MS, second.fromMs));
-    const isAllNew = answered.every((node) => emptied.includes(node) && !keyOn.includes(node));
-    return { ...overlap, exception: emptied.length >= quorum && isAllNew ? "new_quorum" : null, keyOn, answered };
+    return { ...overlap, exception: answered.some((node) => keyOn.includes(node)) ? null : "no_key", keyOn, answered };
   };
 
   const intervals = intervalsOf(claimRecords(records));

@@ -24,8 +24,7 @@ export function describeExcepted(excepted: readonly JudgedOverlap[]): string {
   const count = (cause: Exception): number => excepted.filter(({ exception }) => exception === cause).length;
   return [
     "Overlaps that only --guard full prevents:",
-    `  ${count("no_key")} when no node had the first holder's key any longer`,
-    `  ${count("new_quorum")} when a quorum had just lost its markers, and no other node answered`,
+    `  ${count("no_key")} when no node that answered had the first holder's key`,
   ].join("\n");
 }
 

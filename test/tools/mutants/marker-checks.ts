@@ -1,8 +1,8 @@
 // The checks of `real-stage.ts` for the marker of the guard mode auto. Each returns what is broken, in words, or null.
 
-import type { MarkedVote, Marker } from "@/lib/engine/core";
+import { asToken, type LockNode, type Reclaim } from "@/lib/engine/core";
 import { Guard } from "@/lib/engine/redis";
-import { MARKER_KEY } from "@/lib/engine/redis/scripts/keys";
+import { counterKey, MARKER_KEY, queueKeys } from "@/lib/engine/redis/scripts/keys";
 import { createMasters } from "@/lib/masters";
 import {
   acquireWithout,
@@ -19,6 +19,8 @@ import { until } from "../../support/until";
 const LOCK = "lock:payroll";
 const TTL_MS = 60_000;
 const HOUR_MS = 3_600_000;
+const OTHER = asToken("f".repeat(40));
+const WAITER = { waiter: "w-1", since: null, round: 1, aliveForMs: TTL_MS, handOverMs: 500 };
 
 type Nodes = Awaited<ReturnType<typeof startNodes>> & { readonly defer: (end: () => Promise<unknown>) => void };
 
@@ -34,13 +36,12 @@ async function withNodes(count: number, play: (nodes: Nodes) => Promise<string |
 }
 
 interface Loss {
-  readonly ttlMs?: number;
   before?(server: TestServer, nodes: Nodes): Promise<unknown>;
   lose(server: TestServer, nodes: Nodes): Promise<unknown>;
 }
 
 /** Two of three nodes have a lock, and one of them loses it. */
-function mustHaveOneHolder({ ttlMs = TTL_MS, before, lose }: Loss): Promise<string | null> {
+function mustHaveOneHolder({ before, lose }: Loss): Promise<string | null> {
   return withNodes(4, async (nodes) => {
     const [a, b, c] = nodes.servers;
     const holder = nodes.connect([a, b, c]);
@@ -48,7 +49,7 @@ function mustHaveOneHolder({ ttlMs = TTL_MS, before, lose }: Loss): Promise<stri
     await lockOnce(holder);
     await ageMarkers([a, b, c], 2 * HOUR_MS);
     await before?.(b, nodes);
-    await acquireWithout(holder, LOCK, ttlMs, [c]);
+    await acquireWithout(holder, LOCK, TTL_MS, [c]);
     await holder.quit();
     await lose(b, nodes);
     if ((await b.client.exists(LOCK)) === 1) throw new Error("the node has not lost the key");
@@ -73,6 +74,35 @@ async function copy(primary: TestServer, replica: TestServer): Promise<void> {
   await replica.client.replicaof("NO", "ONE");
 }
 
+interface Restarted {
+  readonly node: LockNode;
+  readonly server: TestServer;
+  /** @returns whether the node has `LOCK` for the holder afterward */
+  reclaim(overrides?: Partial<Reclaim>): Promise<boolean>;
+}
+
+/** Plays on one node in its grace period. The requests take milliseconds of its two seconds. */
+function afterRestart(play: (restarted: Restarted) => Promise<string | null>): Promise<string | null> {
+  return withNodes(1, async ({ servers: [server], defer }) => {
+    const guard = new Guard({ mode: "auto", maxTtlMs: TTL_MS, members: [] });
+    const [node] = createMasters([server.url], { nodeTimeoutMs: 5000, guard });
+    if (node === undefined) throw new Error("no node");
+    defer(() => node.close());
+    await untilNodeVotes(node);
+    await node.readFence();
+    await node.restoreFence({ fence: 0, isGuess: false, isCancelled: () => false });
+    return play({
+      node,
+      server,
+      async reclaim(overrides) {
+        const reclaim = { ttlMs: TTL_MS, mayWrite: true, fence: null, replaced: [], ...overrides };
+        const [answer] = (await node.autoGuard?.check([{ resources: [LOCK], token: request().token, reclaim }])) ?? [];
+        return answer?.kind === "extended";
+      },
+    });
+  });
+}
+
 export const MARKER_CHECKS = {
   "a restart from an old snapshot gives no second holder": () =>
     mustHaveOneHolder({ before: ({ client }) => client.save(), lose: (server) => server.restart() }),
@@ -85,18 +115,6 @@ export const MARKER_CHECKS = {
     mustHaveOneHolder({
       before: (server, { servers }) => copy(server, servers[3]),
       lose: (server, { servers }) => copy(servers[3], server),
-    }),
-
-  "a lock of an hour has no second holder two minutes after a flush": () =>
-    mustHaveOneHolder({
-      ttlMs: HOUR_MS,
-      async lose(server, { servers, connect }) {
-        await server.client.flushall();
-        const finder = connect(servers.slice(0, 3));
-        await untilVoting(finder);
-        await lockOnce(finder);
-        await ageMarkers([server], 120_000);
-      },
     }),
 
   "a process that knows the marker finds a flush": () =>
@@ -121,23 +139,47 @@ export const MARKER_CHECKS = {
       return (await client.tryAcquire([LOCK], TTL_MS)).kind === "acquired" ? "the lock has two holders" : null;
     }),
 
-  "a late admission does not end a newer quarantine": () =>
-    withNodes(1, async ({ servers: [server], defer }) => {
-      const guard = new Guard({ mode: "auto", maxTtlMs: TTL_MS, members: [] });
-      const [node] = createMasters([server.url], { nodeTimeoutMs: 5000, guard });
-      if (node === undefined) throw new Error("no node");
-      defer(() => node.close());
-      await untilNodeVotes(node);
-      const readMarker = async (resource: string): Promise<Marker> => {
-        const { marker }: MarkedVote = await node.acquire(request({ resources: [resource] }));
-        if (marker === undefined) throw new Error("a vote has no marker");
-        return marker;
-      };
-      const { id } = await readMarker("first");
-      // An ID ends with the time of its loss, so it may take another millisecond to get a new one.
-      await until(async () => (await server.client.flushall().then(() => readMarker("second"))).id !== id, "a new ID");
-      node.autoGuard?.admit(id, { membership: 1, ids: [id] });
-      return (await readMarker("third")).admission === null ? null : "a marker is admitted that nobody has read";
+  "a restarted node writes nothing but reclaims in its grace period": () =>
+    afterRestart(async ({ node, server }) => {
+      await server.client.set("transferred", OTHER);
+      const proposal = { fence: 1, limit: 2 };
+      const batch = ["a", "b", "c", "d"].map((name) => request({ resources: [name] }));
+      const votes = [
+        await node.acquire(request()),
+        await node.acquire(request({ resources: ["fenced"], proposal })),
+        await node.acquire(request({ resources: ["fair"], queue: WAITER })),
+        await node.extend({ ...request({ resources: ["transferred"] }), replaces: [OTHER] }),
+        ...(await Promise.all(batch.map((each) => node.acquire(each)))),
+      ];
+      const kinds = new Set(votes.map(({ kind }) => kind));
+      return kinds.size === 1 && kinds.has("quarantined") ? null : `it voted ${[...kinds]}`;
+    }),
+
+  "a reclaim writes only in the grace period, and only if it may": () =>
+    afterRestart(async ({ server, reclaim }) => {
+      if (await reclaim({ mayWrite: false })) return "a holder that may not reclaim has the key";
+      await ageMarkers([server], HOUR_MS);
+      return (await reclaim()) ? "a late holder has the key" : null;
+    }),
+
+  "a reclaim replaces only a token that it took over, or that a waiter was handed": () =>
+    afterRestart(async ({ server: { client }, reclaim }) => {
+      await client.set(LOCK, OTHER, "PX", TTL_MS);
+      if (await reclaim()) return "another holder's key was replaced";
+      if (!(await reclaim({ replaced: [OTHER] }))) return "the transfer's token stayed";
+      await client.hset(String(queueKeys(LOCK)[1]), "waiter", `${OTHER}|0|${TTL_MS}|1`);
+      await client.set(LOCK, OTHER, "PX", HOUR_MS);
+      if (await reclaim()) return "a fair lock's holder lost its key";
+      await client.set(LOCK, OTHER, "PX", TTL_MS);
+      return (await reclaim()) ? null : "a waiter kept the key";
+    }),
+
+  "a reclaim restores the TTL and the fence": () =>
+    afterRestart(async ({ server: { client }, reclaim }) => {
+      await client.set(LOCK, request().token, "PX", TTL_MS);
+      await reclaim({ ttlMs: HOUR_MS, fence: 77 });
+      if ((await client.pttl(LOCK)) <= TTL_MS) return "the key keeps the snapshot's TTL";
+      return (await client.get(String(counterKey(LOCK)))) === "77" ? null : "the counter is below the holder's fence";
     }),
 
   "a drained node grants nothing with the default guard": () =>

@@ -10,6 +10,8 @@ export interface ScriptMutant {
 
 const AUTO_GUARD = "engine/redis/lua/includes/auto-guard.lua";
 
+const RECLAIM = "engine/redis/lua/reclaim.lua";
+
 const QUARANTINE = "'missing'\n    guard.untilMs = guard.now + quarantineMs(guard.longestTtl)";
 
 export const SCRIPT_MUTANTS: readonly ScriptMutant[] = [
@@ -128,8 +130,8 @@ export const SCRIPT_MUTANTS: readonly ScriptMutant[] = [
     name: "blind PEXPIRE in the script",
     edit: [
       "engine/redis/lua/includes/extend-keys.lua",
-      "elseif kind ~= 'string' or not holdsAny(keys[index], tokens) then",
-      "elseif kind ~= 'string' then",
+      "if mismatch then",
+      "if mismatch and mismatch[2] ~= 'string' then",
     ],
     caughtBy: "keys of others are left alone",
   },
@@ -144,11 +146,7 @@ export const SCRIPT_MUTANTS: readonly ScriptMutant[] = [
   },
   {
     name: "fence written back whoever holds the lock",
-    edit: [
-      "engine/redis/lua/raise-fence.lua",
-      "elseif kind ~= 'string' or not holds(KEYS[index], ARGV[1]) then",
-      "elseif kind ~= 'string' then",
-    ],
+    edit: ["engine/redis/lua/raise-fence.lua", "if mismatch then", "if mismatch and mismatch[2] ~= 'string' then"],
     caughtBy: "a fence is raised only for the holder",
   },
   {
@@ -176,12 +174,12 @@ export const SCRIPT_MUTANTS: readonly ScriptMutant[] = [
   },
   {
     name: "a time as a replica is no loss",
-    edit: [AUTO_GUARD, "false, 'replica')", "false, nil)"],
+    edit: [AUTO_GUARD, "or cause, 'replica')", "or cause, nil)"],
     caughtBy: "a node that was a replica gives no second holder",
   },
   {
     name: "a missing marker is no loss",
-    edit: [AUTO_GUARD, "if not stored then cause = 'missing' end", ""],
+    edit: [AUTO_GUARD, "  if cause then\n", "  if cause and stored then\n"],
     caughtBy: "a flush gives no second holder",
   },
   {
@@ -191,23 +189,72 @@ export const SCRIPT_MUTANTS: readonly ScriptMutant[] = [
   },
   {
     name: "an empty restart is taken for a first use",
-    edit: [AUTO_GUARD, "local isEmptied = (cause", "local isEmptied = false and (cause"],
+    edit: [AUTO_GUARD, "if sawRestart and tonumber", "if false and tonumber"],
     caughtBy: "an empty restart of the only node is no first use",
   },
   {
-    name: "the longest TTL is not recorded",
-    edit: [AUTO_GUARD, "if ttl > tonumber(marker.longestTtl) then", "if false then"],
-    caughtBy: "a lock of an hour has no second holder two minutes after a flush",
+    name: "a loss keeps the marker's ID",
+    edit: [
+      AUTO_GUARD,
+      "marker.id, marker.cause, marker.hasFences, isChanged = (isShared and process or nonce) .. guard.args[7],",
+      "marker.id, marker.cause, marker.hasFences, isChanged = 'same',",
+    ],
+    caughtBy: "a flush gives no second holder",
   },
   {
-    name: "an admission outlasts a loss",
-    edit: [AUTO_GUARD, "marker.id, marker.admission, isChanged = nonce .. now % 1000000, '', true", "isChanged = true"],
-    caughtBy: "a restart from an old snapshot gives no second holder",
+    name: "an acquire ignores the grace period",
+    edit: ["engine/redis/lua/includes/acquire-keys.lua", "first == last and not guard.graceMs", "first == last"],
+    caughtBy: "a restarted node writes nothing but reclaims in its grace period",
   },
   {
-    name: "any marker is admitted",
-    edit: ["engine/redis/lua/admit-new.lua", "marker.id == ARGV[1] and ", ""],
-    caughtBy: "a late admission does not end a newer quarantine",
+    name: "a fenced acquire ignores the grace period",
+    edit: ["engine/redis/lua/includes/acquire-fenced-keys.lua", "if guard.graceMs then", "if false then"],
+    caughtBy: "a restarted node writes nothing but reclaims in its grace period",
+  },
+  {
+    name: "a fair acquire ignores the grace period",
+    edit: ["engine/redis/lua/acquire-queued.lua", "if guard.graceMs and", "if false and"],
+    caughtBy: "a restarted node writes nothing but reclaims in its grace period",
+  },
+  {
+    name: "a batch ignores the grace period",
+    edit: ["engine/redis/lua/batch.lua", " and not guard.graceMs", ""],
+    caughtBy: "a restarted node writes nothing but reclaims in its grace period",
+  },
+  {
+    name: "a takeover ignores the grace period",
+    edit: ["engine/redis/lua/includes/extend-keys.lua", "and guard.graceMs then", "and false then"],
+    caughtBy: "a restarted node writes nothing but reclaims in its grace period",
+  },
+  {
+    name: "a reclaim needs no grace period",
+    edit: [RECLAIM, "if guard.graceMs and select", "if select"],
+    caughtBy: "a reclaim writes only in the grace period, and only if it may",
+  },
+  {
+    name: "every holder may reclaim",
+    edit: [RECLAIM, " and ARGV[lock + 3] == '1'", ""],
+    caughtBy: "a reclaim writes only in the grace period, and only if it may",
+  },
+  {
+    name: "a reclaim replaces any key",
+    edit: [RECLAIM, "if keyType(key) ~= 'none' and", "if false and"],
+    caughtBy: "a reclaim replaces only a token that it took over, or that a waiter was handed",
+  },
+  {
+    name: "a reclaim replaces a fair lock's holder",
+    edit: [RECLAIM, "redis.call('PTTL', key) <= tonumber(life)", "true"],
+    caughtBy: "a reclaim replaces only a token that it took over, or that a waiter was handed",
+  },
+  {
+    name: "a reclaim waits behind the queue",
+    edit: [RECLAIM, " and not isHandedOver(key, KEYS[index + width])", ""],
+    caughtBy: "a reclaim replaces only a token that it took over, or that a waiter was handed",
+  },
+  {
+    name: "a reclaim leaves the fence counters",
+    edit: [RECLAIM, "reply == 0 and fence > 0", "false"],
+    caughtBy: "a reclaim restores the TTL and the fence",
   },
   {
     name: "the default guard ignores a drain",

@@ -27,7 +27,7 @@ function judge({ answered = [0, 1, 2], losses = [] as DataLoss[], readings = BEF
 test.each([
   ["every node lost the key", { losses: [loss(0), loss(1)] }, "no_key"],
   ["the last key had expired", { losses: [loss(1)], readings: [read(0, 20_480, "first", 20_499)] }, "no_key"],
-  ["only a quorum that was just emptied answered", { losses: [loss(1), loss(2)], answered: [1, 2] }, "new_quorum"],
+  ["the node with the key was silent", { losses: [loss(1)], answered: [1, 2] }, "no_key"],
 ])("an overlap is excepted if %s", (_, facts, exception) => {
   expect(judge(facts)).toEqual([exception]);
 });
@@ -36,8 +36,6 @@ test.each([
   ["a node with the key answered", { losses: [loss(1), loss(2)] }],
   ["that node was emptied too, before it got the key", { losses: [loss(0, 19_000), loss(1), loss(2)] }],
   ["the key was restored after its loss", { losses: [loss(0), loss(1)], readings: [...BEFORE, read(0, 20_505)] }],
-  ["the node with the key was silent, but only one was emptied", { losses: [loss(1)], answered: [1, 2] }],
-  ["one of the quorum was emptied long ago", { losses: [loss(1), loss(2, 5000)], answered: [1, 2] }],
   ["the last key was lost only afterward", { losses: [loss(0, 20_510), loss(1)] }],
   ["the first holder's token is not on record", { losses: [loss(0), loss(1)], records: FIRST.slice(0, 1) }],
 ])("an overlap breaks the promise if %s", (_, facts) => {

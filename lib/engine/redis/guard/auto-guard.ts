@@ -26,7 +26,7 @@ const PROCESS_NONCE = randomBytes(6).toString("hex");
  * The run IDs under which this process has known a marker after its grace period. A marker that is missing there was
  * flushed, even if the server has only just started, as in a test suite.
  */
-export const settledRuns: Map<string, true> = new Map();
+const settledRuns = new Map<string, true>();
 const SETTLED_RUNS_MAX = 10_000;
 
 /** How a script reaches the server: through a proxy that may switch it, or directly. `checked` is for a holder's check. */
@@ -181,7 +181,9 @@ export class NodeAutoGuard {
     const [marker, server, replaced] = [this.#marker, this.#server, this.#replaced];
     const isSettled = this.#settle();
     const isNews = server !== this.#reportedServer;
-    const isYoung = performance.now() - this.#startedAt < RECENT_LOSS_MS && !settledRuns.has(markerField(runId));
+    const hasJustStarted = performance.now() - this.#startedAt < RECENT_LOSS_MS;
+    const isYoung =
+      (hasJustStarted || this.#facts.formerReplicationId !== null) && !settledRuns.has(markerField(runId));
     const mayEvict = evictionPolicy !== null && evictionPolicy !== "noeviction";
     const identity = runId === null ? "" : { direct: "", proxied: "r", checked: "rp" }[route];
     const reads = this.#lacksInfoInScripts ? "" : `${identity}${mayEvict ? "e" : ""}`;

@@ -8,7 +8,7 @@
     ARGV[6]        what the client knows of the server, separated by "|":
                      flags         r, p, e: always read the run ID, the former ID, the evictions;
                                    x: scripts may not run INFO; n: no vote has reported the next three fields yet;
-                                   y: the server has just started, as far as the process knows
+                                   y: the server has just started or was a replica, and a missing marker is news
                      runId, formerId, evicted  as in the marker
                      earlierRunId  a run ID that the client saw at this address earlier, or empty
                      earlierId     without a run ID: the marker's ID before the client reconnected, or empty
