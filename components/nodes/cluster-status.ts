@@ -3,16 +3,15 @@ import {
   type Cluster,
   countOf,
   describeOtherClients,
-  describeRecentLosses,
   describeUnknownRoles,
-  findEmptiedQuorum,
+  findGuardWait,
 } from "@/lib/contract";
 import { nodeLook } from "./node-looks";
 
 /** Summary of all nodes. */
 export interface ClusterStatus {
-  /** fragile: the next failure stops it. unknown: this console cannot lock, but other clients may. */
-  readonly locking: "works" | "fragile" | "stopped" | "unknown";
+  /** fragile: the next failure stops it. waiting: for a restart guard. unknown: only other clients may lock. */
+  readonly locking: "works" | "fragile" | "waiting" | "stopped" | "unknown";
   /** risk: locking works, but nodes are missing; bad: the next failure stops it, or it has stopped. */
   readonly tone: "ok" | "risk" | "bad";
   readonly title: string;
@@ -71,9 +70,10 @@ export function clusterStatus(cluster: Cluster): ClusterStatus {
       meaning: `${n === 1 ? `${single} up` : votes}. ${others}`,
     };
   }
-  if (findEmptiedQuorum(cluster).length > 0) {
-    const title = `${n === 1 ? single : "A quorum"} restarted empty`;
-    return { locking: "unknown", tone: "risk", title, meaning: describeRecentLosses(cluster) };
+  // A node that is down matters more than a wait, which ends by itself.
+  if (voting === n && findGuardWait(cluster) !== undefined) {
+    const meaning = "Holders can reclaim their locks meanwhile. Other libraries do not wait.";
+    return { locking: "waiting", tone: "risk", title: "New locks wait", meaning };
   }
   if (n === 1)
     return { locking: "works", tone: "ok", title: `${single} up`, meaning: "The console can acquire locks." };

@@ -1,6 +1,6 @@
 import { ShieldAlert } from "lucide-react";
 import type { ReactNode } from "react";
-import { type Cluster, describeRecentLosses, groupedBy, readableKey } from "@/lib/contract";
+import { type Cluster, describeRecentLosses, findGuardWait, GUARD_WAIT, readableKey } from "@/lib/contract";
 import { change, type Timed, useLocksNamed } from "@/lib/web";
 import { Fold } from "../locks/detail/fold";
 import { useBlockedReason } from "../locks/use-blocked-reason";
@@ -13,7 +13,23 @@ import { TimeLeft } from "../ui/time-left";
 import { useAct } from "../ui/use-act";
 import { NodeText } from "./node-text";
 
-/** Nodes that the restart guard has quarantined, with a button that ends their quarantine. */
+/** The nodes' recent losses of keys, with a countdown while new locks wait. */
+export function RecentLosses({ cluster }: { readonly cluster: Timed<Cluster> }): ReactNode {
+  const wait = findGuardWait(cluster);
+  return (
+    <>
+      <NodeText>{describeRecentLosses(cluster)}</NodeText>
+      {wait && (
+        <>
+          {" "}
+          {GUARD_WAIT} <TimeLeft remainingMs={wait.remainingMs} takenAt={cluster.takenAt} over="a moment" />.
+        </>
+      )}
+    </>
+  );
+}
+
+/** What the restart guard has found. The quarantine of the mode `full` gets a button that ends it. */
 export function GuardNote({ cluster }: { readonly cluster: Timed<Cluster> }) {
   const blocked = useBlockedReason(undefined, "admin");
   const barred = cluster.nodes.filter(
@@ -30,71 +46,39 @@ export function GuardNote({ cluster }: { readonly cluster: Timed<Cluster> }) {
       </Fold>
     );
   }
-  const losses = cluster.nodes.flatMap((node) =>
-    node.recentLoss && !barred.includes(node) ? { id: node.id, ...node.recentLoss } : [],
-  );
-  if (barred.length + losses.length === 0) return null;
+  if (barred.length === 0 && !cluster.nodes.some(({ recentLoss }) => recentLoss)) return null;
+  const longestMs = Math.max(...barred.map(({ quarantinedForMs }) => quarantinedForMs));
   return (
     <section
-      aria-label="Quarantine"
+      aria-label={barred.length > 0 ? "Quarantine" : "Recent losses"}
       className="flex flex-wrap items-center gap-x-4 gap-y-2 rounded-xl border border-line bg-panel px-4 py-3"
     >
       <ShieldAlert aria-hidden className="size-5 text-risk" />
-      <div className="grid min-w-0 grow basis-64 gap-1">
-        {barred.length > 0 && (
-          <Quarantine
-            nodes={barred}
-            state={cluster.n === 1 ? "is blocked by the restart guard" : "cannot vote"}
-            takenAt={cluster.takenAt}
-          >
-            lock data may have been lost. End the quarantine early only if no client holds a lock.
-          </Quarantine>
+      <p className="min-w-0 grow basis-64">
+        {barred.length === 0 ? (
+          <RecentLosses cluster={cluster} />
+        ) : (
+          <>
+            <b>
+              {barred.length === 1 ? "Node" : "Nodes"} <NodeText>{barred.map(({ id }) => id).join(", ")}</NodeText>{" "}
+              {cluster.n === 1 ? "is blocked by the restart guard" : "cannot vote"}
+            </b>
+            {longestMs > 0 && (
+              <>
+                {" "}
+                for <TimeLeft remainingMs={longestMs} takenAt={cluster.takenAt} over="a moment" />
+              </>
+            )}
+            : lock data may have been lost. End the quarantine early only if no client holds a lock.
+          </>
         )}
-        {Array.from(
-          groupedBy(losses, ({ reason }) => reason),
-          ([reason, nodes]) => (
-            <Quarantine
-              key={reason}
-              nodes={nodes}
-              state={nodes.length === 1 ? "is quarantined" : "are each quarantined"}
-              takenAt={cluster.takenAt}
-            >
-              {reason}.
-            </Quarantine>
-          ),
-        )}
-        {losses.length > 0 && <p className="text-[13.5px] text-mute">{describeRecentLosses(cluster)}</p>}
-      </div>
-      <Button disabledReason={blocked} onClick={() => openOverlay(<BootstrapDialog />)}>
-        End quarantine…
-      </Button>
-    </section>
-  );
-}
-
-type QuarantineProps = {
-  readonly nodes: readonly { readonly id: string; readonly quarantinedForMs: number }[];
-  readonly state: string;
-  readonly takenAt: number | null;
-  /** The cause. */
-  readonly children: ReactNode;
-};
-
-function Quarantine({ nodes, state, takenAt, children }: QuarantineProps): ReactNode {
-  const longestMs = Math.max(...nodes.map(({ quarantinedForMs }) => quarantinedForMs));
-  return (
-    <p>
-      <b>
-        {nodes.length === 1 ? "Node" : "Nodes"} <NodeText>{nodes.map(({ id }) => id).join(", ")}</NodeText> {state}
-      </b>
-      {longestMs > 0 && (
-        <>
-          {" "}
-          for <TimeLeft remainingMs={longestMs} takenAt={takenAt} over="a moment" />
-        </>
+      </p>
+      {barred.length > 0 && (
+        <Button disabledReason={blocked} onClick={() => openOverlay(<BootstrapDialog />)}>
+          End quarantine…
+        </Button>
       )}
-      : {children}
-    </p>
+    </section>
   );
 }
 

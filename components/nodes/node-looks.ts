@@ -28,8 +28,7 @@ export function nodeLook(node: ClusterNode): NodeLook {
     return { word: "quarantined", tone: "risk", isVoting: false };
   }
   if (condition === "drained") return { word: "drained", tone: "risk", isVoting: false };
-  if (node.needsGuard || (node.openToOthers && node.faults.length === 0))
-    return { word: "up", tone: "ok", isVoting: false };
+  if (node.openToOthers && node.faults.length === 0) return { word: "up", tone: "ok", isVoting: false };
   if (condition === "unreachable") return DOWN;
   if (condition !== "admitted" && condition !== "degraded") {
     return { word: condition.replaceAll("_", " "), tone: node.openToOthers ? "risk" : "bad", isVoting: false };

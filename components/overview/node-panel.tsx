@@ -6,6 +6,7 @@ import {
   type Cluster,
   type ClusterNode,
   capitalize,
+  GUARD_WAIT,
   groupedBy,
   type Issue,
   isServerEvent,
@@ -133,7 +134,8 @@ function Faults({ nodes, cluster }: Pick<Props, "cluster"> & { readonly nodes: r
             {quarantinedForMs > 0 && (
               <>
                 {" "}
-                Quarantine ends in <TimeLeft remainingMs={quarantinedForMs} takenAt={cluster.takenAt} />
+                {group[0].quarantinedForMs > 0 ? "Quarantine ends in" : GUARD_WAIT}{" "}
+                <TimeLeft remainingMs={quarantinedForMs} takenAt={cluster.takenAt} />
               </>
             )}
           </li>

@@ -1,9 +1,10 @@
 import { useEffect, useState } from "react";
-import { type Cluster, countOf, mayLackLocks } from "@/lib/contract";
-import { useIssues, useReview, useServerTime } from "@/lib/web";
+import { type Cluster, countOf, findGuardWait, mayLackLocks } from "@/lib/contract";
+import { type Timed, useIssues, useReview, useServerTime } from "@/lib/web";
 import { useClusters } from "../clusters/clusters-context";
 import { REVIEW_PATH } from "../locks/possible-locks";
 import { clusterStatus } from "../nodes/cluster-status";
+import { RecentLosses } from "../nodes/guard-note";
 import { shortenNodeIds } from "../nodes/node-labels";
 import { nodeLook } from "../nodes/node-looks";
 import { NodeText } from "../nodes/node-text";
@@ -18,9 +19,14 @@ import styles from "./wall.module.css";
 const ISSUES_MAX = 3;
 /** The pointer is hidden after this time without movement: see `globals.css`. */
 const IDLE_AFTER_MS = 3000;
-const HEADLINES = { fragile: "At risk", stopped: "Unavailable", unknown: "Unknown" } as const;
+const HEADLINES = {
+  fragile: "At risk",
+  waiting: "New locks wait",
+  stopped: "Unavailable",
+  unknown: "Unknown",
+} as const;
 
-type Props = { readonly cluster: Cluster; readonly staleBecause: string | null };
+type Props = { readonly cluster: Timed<Cluster>; readonly staleBecause: string | null };
 
 /** For a screen on the wall: grey while all is well, coloured when action is needed. */
 export function Wallboard({ cluster, staleBecause }: Props) {
@@ -38,7 +44,7 @@ export function Wallboard({ cluster, staleBecause }: Props) {
   const names = shortenNodeIds(cluster.nodes.map(({ id }) => id));
   const summarize = (): { readonly look: string; readonly text: string } => {
     if (staleBecause !== null) return { look: "unknown", text: HEADLINES.unknown };
-    if (locking !== "works") return { look: locking, text: HEADLINES[locking] };
+    if (locking !== "works") return { look: locking === "waiting" ? "fragile" : locking, text: HEADLINES[locking] };
     if (isStale) return { look: "unknown", text: HEADLINES.unknown };
     if (countIssues(state.data) > 0) return { look: "works", text: countOf(countIssues(state.data), "issue") };
     const { isClear, title: text } = assessAllClear(cluster, candidates !== null, older);
@@ -67,7 +73,8 @@ export function Wallboard({ cluster, staleBecause }: Props) {
         <b>
           {label !== undefined && `${label}: `}
           {staleBecause !== null && <span>Stale data: </span>}
-          {staleBecause ?? (locking === "unknown" ? `${title}. ${meaning}` : meaning)}
+          {staleBecause ?? (locking === "unknown" ? `${title}. ${meaning}` : locking !== "waiting" && meaning)}{" "}
+          {staleBecause === null && findGuardWait(cluster) && <RecentLosses cluster={cluster} />}
         </b>
       </p>
       <ul className={styles.issues}>

@@ -46,7 +46,7 @@ export class ClientCommands {
     this.#masters = createMasters(urls, {
       nodeTimeoutMs,
       probeEveryMs: 0,
-      guard: guard === null ? noGuard() : new Guard({ mode: "full", ...guard }),
+      guard: guard === null ? noGuard() : new Guard(guard),
     });
     this.#requests = new SentRequests(this.#now);
     this.#engine = new RedlockEngine(recorded(this.#masters, this.#requests), {

@@ -118,6 +118,7 @@ function wrapped(
 ): LockNode {
   return {
     id: node.id,
+    autoGuard: node.autoGuard,
     async acquire(request) {
       const own = requests.tries.get(request.token) ?? { fromMs: requests.now(), untilMs: requests.now() };
       requests.tries.set(request.token, own);

@@ -1,4 +1,5 @@
 import type { LabEvent } from "@/lib/contract";
+import type { GuardOptions } from "@/lib/engine/redis";
 import type { ClientCommands } from "./client-commands";
 
 /** The argument of a client process of the lab. */
@@ -8,8 +9,8 @@ export interface ClientTask {
   readonly startedMs: number;
   /** URLs of its own links, in node order, with labels. */
   readonly urls: readonly string[];
-  /** For the restart guard: the masters as every client names them; null = no guard. */
-  readonly guard: { readonly members: readonly string[]; readonly maxTtlMs: number } | null;
+  /** Null for no restart guard. */
+  readonly guard: GuardOptions | null;
   readonly nodeTimeoutMs: number;
 }
 

@@ -60,6 +60,7 @@ interface StageOptions {
 interface EnterOptions {
   /** Longest TTL in use, for the restart guard; null = no guard. */
   readonly guardTtlMs?: number | null;
+  readonly guardMode?: "auto" | "full";
   /** The nodes of the client; default all. The names stay the same when a failover replaces a node. */
   readonly nodes?: readonly string[];
   readonly nodeTimeoutMs?: number;
@@ -150,7 +151,7 @@ export class Stage {
   /** A client in a process of its own, with links of its own. */
   async enter(name: string, text: string, options: EnterOptions = {}): Promise<Actor> {
     this.signal.throwIfAborted();
-    const { guardTtlMs = null, nodes = this.nodes, nodeTimeoutMs = LAB_NODE_TIMEOUT_MS } = options;
+    const { guardTtlMs = null, guardMode = "full", nodes = this.nodes, nodeTimeoutMs = LAB_NODE_TIMEOUT_MS } = options;
     const links = await openLinks(nodes.map((node) => this.machines.portOf(node)));
     const members =
       options.nodes?.map((_, index) => `seat-${index}:6379`) ?? this.#cluster.nodes.map((each) => each.address);
@@ -159,7 +160,7 @@ export class Stage {
       name,
       startedMs: record.startedMs,
       urls: links.map(({ port }, index) => `redis://127.0.0.1:${port}#${nodes[index]}`),
-      guard: guardTtlMs === null ? null : { members, maxTtlMs: guardTtlMs },
+      guard: guardTtlMs === null ? null : { mode: guardMode, members, maxTtlMs: guardTtlMs },
       nodeTimeoutMs,
     };
     const client = new LabClient(

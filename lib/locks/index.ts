@@ -30,6 +30,7 @@ export { Inventory } from "./inventory";
 export type { InventoryOptions } from "./loop/options";
 export type { LockDifference } from "./loop/publisher";
 export { ABSENT_MS } from "./observe/clients/directory";
+export { findRecentLoss } from "./observe/guard-wait";
 export { contentOf } from "./observe/mirror/key-state";
 export { readTopology, type Topology } from "./observe/topology";
 export { describeConnection } from "./query/detail/key-facts";

@@ -26,6 +26,7 @@ import { RecordExchange } from "./loop/record-exchange";
 import { Parts } from "./loop/wiring";
 import type { Client } from "./observe/clients/client";
 import type { ViewContext } from "./observe/context";
+import { readTopology } from "./observe/topology";
 import { describeClient, listClients } from "./query/client-list";
 import { LockLookup } from "./query/detail/lock-lookup";
 import { HeldFamilies, type HeldFamily } from "./query/held-families";
@@ -35,6 +36,7 @@ import { KnownNames } from "./query/known-names";
 import { PageFeed, type PageView, pageOf } from "./query/page";
 import { RestartChecker } from "./query/restart/restart-checker";
 import { listTraceWarnings } from "./query/trace-warnings";
+import { listUnprotectedLocks } from "./query/unprotected-locks";
 
 /** How long the start waits for the first scans. */
 const FIRST_READING_MS_MAX = 2000;
@@ -192,6 +194,14 @@ export class Inventory {
   async issues(cluster: Cluster | (() => Cluster), isFresh: boolean = true): Promise<IssuesNow> {
     if (isFresh) await this.freshness.freshen();
     return this.#issues.at(typeof cluster === "function" ? cluster() : cluster, this.freshness.context());
+  }
+
+  /** The engine clients' locks that a bootstrap would expose to a second holder, after fresh readings. */
+  async listUnprotected(): Promise<string[]> {
+    const { store, options } = this.#parts;
+    await Promise.all(options.masters.map((master) => master.probe()));
+    const context = await this.freshness.freshen();
+    return listUnprotectedLocks(store, readTopology(options.masters), context);
   }
 
   listTraceWarnings(reader: Reader): IssueList["traceWarnings"] {

@@ -11,7 +11,7 @@ import {
 import type { EmbeddedCluster, ProcessView } from "@/lib/embedded";
 import { quorumOf } from "@/lib/engine/core";
 import type { Guard, MasterStatus } from "@/lib/engine/redis";
-import { type AssessedGroup, readTopology, type Topology } from "@/lib/locks";
+import { type AssessedGroup, findRecentLoss, readTopology, type Topology } from "@/lib/locks";
 import type { Master } from "@/lib/masters";
 import type { ClusterRuntime } from "./cluster";
 import { explainLoopback } from "./loopback-note";
@@ -125,12 +125,11 @@ function nodeOf(
     process: own === undefined ? null : { ...own.process() },
     quarantinedForMs: Math.round(status.quarantinedForMs),
     quarantineReason: status.quarantineReason,
-    recentLoss: isDown ? undefined : toShownLoss(status),
+    recentLoss: findRecentLoss(status, topology),
     undrainable: status.isUndrainable,
     condition: status.condition,
     voting: canGrant(status),
     openToOthers,
-    needsGuard: (openToOthers && status.needsGuard) || undefined,
     isCopy: topology.singleServer !== null && topology.singleServer !== master.id,
     replicaOf: status.replica?.primary ?? undefined,
     shards: status.shards?.map(({ address, slots, replicas, keys, problem, isClusterDown }) => ({
@@ -158,14 +157,6 @@ function nodeOf(
     isRisingPending: (!isDown && status.uptimeMs !== null && master.needsSecondReading?.()) || undefined,
     mirror,
   };
-}
-
-function toShownLoss({ recentLoss }: MasterStatus): ClusterNode["recentLoss"] {
-  if (!recentLoss) return undefined;
-  const { cause, agoMs, quarantinedForMs, isEmptied } = recentLoss;
-  // The marker is no longer missing, and nothing shows that such a node ever had a lock.
-  const reason = cause === "missing" ? "it is new to the engine, or was flushed or restarted empty" : recentLoss.reason;
-  return { cause, reason, agoMs: Math.max(0, Math.round(agoMs)), quarantinedForMs, isEmptied };
 }
 
 function listNodeRising(master: Master, { evictionPolicy }: MasterStatus): ClusterNode["rising"] {
@@ -197,9 +188,9 @@ function isOpenToOthers(status: MasterStatus, isSingleServer: boolean): boolean 
 const BEHIND_PROXY =
   "The address probably points to a proxy such as twemproxy, which does not forward SCAN. Connect the console to the Redis server behind it. If it shards keys over several, give each its own cluster: they form no quorum.";
 
-/** Replicas of one server, and Sentinel without the full guard, are normal set-ups: they get a note and raise no issue. */
+/** Replicas of one server are a normal setup: they get a note and raise no issue. */
 function describeSetup(status: MasterStatus, isSingleServer: boolean): { faults: string[]; notes: string[] } {
-  const { replica, needsGuard, isBehindProxy, state } = status;
+  const { replica, isBehindProxy, state } = status;
   let faults = [...status.faults];
   const notes = [...(status.notes ?? [])];
   if (status.wrongServer) return { faults, notes };
@@ -210,17 +201,12 @@ function describeSetup(status: MasterStatus, isSingleServer: boolean): { faults:
     if (!replica.isLinked && state !== "down")
       faults.push(`This replica reports no link to ${primary}, so its keys may be out of date. Check the primary.`);
   }
-  if (needsGuard) {
-    notes.push(
-      "Acquiring from the console through Sentinel needs REDLOCK_GUARD=full, since a failover may lose locks. Reading, revoke and force-expire work without it.",
-    );
-  }
   if (isBehindProxy && state !== "down") faults.unshift(BEHIND_PROXY);
   return { faults, notes };
 }
 
 const RESTART_ADVICE =
-  "A node keeps its locks only if it restarts with its data. An empty restart is safe only for clients with the restart guard, which quarantines the node until the lost locks have expired.";
+  "A node keeps its locks only if it restarts with its data. An empty restart is safe only for clients with the restart guard.";
 
 /** What is wrong with a node. A fault that an operator caused replaces its symptoms. */
 function faultsOf(found: readonly string[], process: ProcessView["state"] | null): string[] {

@@ -6,7 +6,9 @@ import {
   describeRecentLosses,
   describeShardOutage,
   describeUnknownRoles,
+  findGuardWait,
   formatDuration,
+  GUARD_WAIT,
   nameRedisCluster,
   servesApplications,
 } from "@/lib/contract";
@@ -33,24 +35,21 @@ export const nodes: Command = {
         nameRedisCluster(node, cluster) ?? node.id,
         node.shards ? `found through ${node.address}` : node.address,
         node.state,
-        describeCondition(node),
+        describeCondition(node, cluster),
         node.version ?? "",
       ]);
       printTable(["NODE", "ADDRESS", "STATE", "CONDITION", "VERSION"], rows, output);
       for (const node of all) {
-        const { faults, notes = [], identification, recentLoss } = node;
+        const { faults, notes = [], identification } = node;
         const id = nameRedisCluster(node, cluster) ?? node.id;
         const servers = node.isCopy ? [] : describeNodeServers(node, cluster.readAt);
         if (servers.length > 0) for (const line of ["", `Servers of ${id}:`, ...servers]) output.print(plain(line));
         for (const text of [...faults, ...notes]) output.note(`${id}: ${plain(text)}`);
-        if (recentLoss) {
-          const left = formatDuration(Math.ceil(recentLoss.quarantinedForMs / 1000) * 1000);
-          output.note(`${id}: Quarantined for ${left}, or a lock's longer TTL: ${plain(recentLoss.reason)}.`);
-        }
         if (identification?.reason)
           output.note(`${id}: Identify holders is ${identification.state}: ${plain(identification.reason)}.`);
       }
-      if (all.some(({ recentLoss }) => recentLoss)) output.note(describeRecentLosses(cluster));
+      const losses = describeLosses(cluster);
+      if (losses !== "") output.note(plain(losses));
       if (identifyHolders)
         output.note(
           "Identify holders is turned on. Only a running console traces: ask it with --url whether a node is paused or refuses.",
@@ -60,9 +59,16 @@ export const nodes: Command = {
   },
 };
 
-function describeCondition({ state, condition, replicaOf, needsGuard }: ClusterNode): string {
+/** Only the full guard admits nodes. The console does not read the markers under an application's key prefix. */
+function describeCondition({ state, condition, replicaOf }: ClusterNode, { guard }: Cluster): string {
   if (replicaOf !== undefined && state !== "down") return "replica";
-  return needsGuard ? "needs full guard" : condition;
+  return condition === "admitted" && guard.quarantineMs === 0 ? "ok" : condition;
+}
+
+function describeLosses(cluster: Cluster): string {
+  const wait = findGuardWait(cluster);
+  const countdown = wait ? ` ${GUARD_WAIT} ${formatDuration(Math.ceil(wait.remainingMs / 1000) * 1000)}.` : "";
+  return describeRecentLosses(cluster) + countdown;
 }
 
 function summarize(cluster: Cluster): string {
@@ -108,7 +114,8 @@ export const undrain: Command = {
 };
 
 export const bootstrap: Command = {
-  summary: "Declare that no lock is held, so that quarantined nodes vote immediately.",
+  readsAll: true,
+  summary: "Declare that no lock is held, which ends the waits of the restart guard.",
   options: {
     reason: reasonOption,
     "no-lock-is-held": { type: "boolean", help: "required confirmation" },
@@ -122,7 +129,10 @@ export const bootstrap: Command = {
     const answer = await session.call("POST /cluster/bootstrap", { body: { reason: reasonOf(values) }, signal });
     output.answer(answer, () => {
       for (const { node, admitted, reason } of answer.nodes)
-        output.print(`${node}: ${admitted ? "votes" : plain(reason ?? "")}`);
+        output.print(`${node}: ${admitted ? "cleared" : plain(reason ?? "")}`);
+      output.note(
+        `This concerns the keys ${answer.keys.join(" and ")}. An application with a key prefix has its own: call its bootstrap().`,
+      );
     });
     return answer.nodes.every(({ admitted }) => admitted) ? EXIT.done : EXIT.refused;
   },

@@ -12,6 +12,7 @@ export const ERROR_STATUS = {
   layout_refused: 409,
   not_embedded: 409,
   guard_off: 409,
+  locks_held: 409,
   lab_busy: 409,
   lab_unavailable: 409,
   trace_busy: 409,

@@ -1,6 +1,6 @@
 import { LAB_NODES_MAX } from "@/lib/contract";
-import { BARE_MAJORITY, whenGuarded } from "../questions";
-import { countOf, firstTry, grantTo, hadTwoHolders, triesOf } from "../reading";
+import { BARE_MAJORITY } from "../questions";
+import { countOf, firstTry, grantTo, hadTwoHolders, of, triesOf, whetherGranted } from "../reading";
 import type { Scenario } from "../scenario";
 import { DOOR, SECOND_DOOR } from "../stage";
 import { restartVoters } from "./restarted-voter";
@@ -16,10 +16,10 @@ export const crashRestart: Scenario = {
   steps: [
     "Alice acquires the lock on exactly a quorum. Her links to the other nodes are cut.",
     "One of her nodes (two in an even-sized cluster) is killed and restarts empty. Bob tries to acquire the lock.",
-    "Carol and Dave repeat this with the restart guard, which keeps a restarted node from voting for a while.",
+    "Carol and Dave repeat this with the restart guard, which lets Carol reclaim her key on the restarted node.",
   ],
   expected:
-    "Without the guard, Alice and Bob both hold the lock. With it, a restarted node is quarantined until the first lock has expired.",
+    "Without the guard, Alice and Bob both hold the lock. With it, Carol keeps her lock, and Dave acquires it once she has released it.",
   n: { least: 3, most: LAB_NODES_MAX, usual: 5 },
 
   questions: [
@@ -36,31 +36,47 @@ export const crashRestart: Scenario = {
       id: "guarded",
       cue: { kind: "told", step: "guard_enabled" },
       before: "Repeating with the restart guard",
-      ask: "Carol and Dave repeat this with the restart guard. When does Dave acquire the lock?",
-      options: ["Immediately", "After Carol's lock expires", "Never"],
-      answer: (events) => whenGuarded(events, { held: "C", next: "D" }),
+      ask: "Carol and Dave repeat this with the restart guard. Dave requests the lock while Carol holds it. What is the result?",
+      options: ["Refused: Carol reclaimed her key", "Acquired: two holders"],
+      answer: (events) => whetherGranted(events, "D"),
     },
   ],
 
   async play(stage) {
-    const common = { ttlMs: TTL_MS, back: "Without persistence, its vote is lost." };
-    await restartVoters(stage, { ...common, names: ["A", "B"], text: "without the restart guard", resource: DOOR });
     await restartVoters(stage, {
-      ...common,
-      ...{ names: ["C", "D"], text: "with the restart guard", guardTtlMs: TTL_MS, resource: SECOND_DOOR },
+      names: ["A", "B"],
+      text: "without the restart guard",
+      resource: DOOR,
+      ttlMs: TTL_MS,
+      back: "Without persistence, its vote is lost.",
+    });
+    await restartVoters(stage, {
+      names: ["C", "D"],
+      text: "with the restart guard",
+      resource: SECOND_DOOR,
+      ttlMs: TTL_MS,
+      isGuarded: true,
+      isKept: true,
+      isGivenBack: true,
+      back: "It lost its data, but Carol has reclaimed her key.",
     });
   },
 
   check(events) {
     const [held, next] = [grantTo(events, "C"), grantTo(events, "D")];
+    const crash = of(events, "fault").findLast(({ act }) => act === "kill");
+    const seen = of(events, "node").filter(({ node, atMs }) => crash?.target === `node ${node}` && atMs > crash.atMs);
+    const afterCrash = seen.slice(seen.findIndex(({ state }) => state === "down") + 1);
     return {
       "Without the guard, Alice and Bob held the lock at the same time": hadTwoHolders(events, DOOR),
-      "With the guard, there was never more than one holder": held !== undefined && !hadTwoHolders(events, SECOND_DOOR),
-      "With the guard, the restarted node was quarantined": triesOf(events, "D").some(
-        (event) => countOf("quarantined", event) > 0,
+      "With the guard, Carol reclaimed her key on the restarted node": afterCrash.some(({ keys }) =>
+        keys.some(({ resource, holder }) => resource === SECOND_DOOR && holder === held?.holder),
       ),
-      "Dave acquired the lock after Carol's expired":
-        held !== undefined && next !== undefined && next.atMs > held.untilMs,
+      "Dave was refused by a quorum while Carol held the lock": triesOf(events, "D").some(
+        (event) => countOf("refused", event) > event.votes.length / 2,
+      ),
+      "Dave acquired the lock after Carol released it, with no overlap":
+        held !== undefined && next !== undefined && !hadTwoHolders(events, SECOND_DOOR),
     };
   },
 };

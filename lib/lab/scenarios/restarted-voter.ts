@@ -16,8 +16,8 @@ interface RestartAct {
   readonly text: string;
   readonly resource: string;
   readonly ttlMs: number;
-  /** Of the restart guard; none when left out. */
-  readonly guardTtlMs?: number | null;
+  /** Whether the clients have the default restart guard. */
+  readonly isGuarded?: boolean;
   /** For masters with slow votes. */
   readonly nodeTimeoutMs?: number;
   /** Called for these masters before the lock is acquired. */
@@ -36,16 +36,14 @@ interface RestartAct {
 
 /** The record shows whether both clients held the lock. */
 export async function restartVoters(stage: Stage, act: RestartAct): Promise<void> {
-  const { names, text, guardTtlMs = null, nodeTimeoutMs, resource, ttlMs, isGivenBack = false } = act;
+  const { names, text, isGuarded = false, nodeTimeoutMs, resource, ttlMs, isGivenBack = false } = act;
   const { nodes, quorum } = stage;
+  const options = { guardTtlMs: isGuarded ? ttlMs : null, guardMode: "auto", nodeTimeoutMs } as const;
   const [holder, rival] = await Promise.all([
-    stage.enter(names[0], text, { guardTtlMs, nodeTimeoutMs }),
-    stage.enter(names[1], text, { guardTtlMs, nodeTimeoutMs }),
+    stage.enter(names[0], text, options),
+    stage.enter(names[1], text, options),
   ]);
-  if (guardTtlMs !== null) {
-    await holder.bootstrap();
-    stage.show("Repeating with the restart guard. An operator has confirmed that no locks are held.", "guard_enabled");
-  }
+  if (isGuarded) stage.show("Repeating with the restart guard, which the engine has by default.", "guard_enabled");
   const voters = stage.pick(quorum);
   const others = nodes.filter((node) => !voters.includes(node));
   // The number of masters that two majorities share at least: one, or two when the number of masters is even.

@@ -25,10 +25,11 @@ import { beginHold, continuesHold } from "./apply/apply-readings";
 import { findAlarmingClose } from "./apply/apply-traces";
 import { hasSharerOf } from "./apply/sharers";
 import { Baselines, type ResourceFacts } from "./baselines/baselines";
+import { AwaitedReclaims, mayBeReclaimed } from "./ending/reclaims";
 import { Series } from "./ending/series";
 import { createSecondPrimaryLoss, createUnseenLoss, type SecondPrimaryKey } from "./ending/unseen-loss";
 import { Vacancies } from "./ending/vacancies";
-import type { Assessed, NodeKeys, Observation, Reading, Waiter } from "./observation";
+import { type Assessed, isHeld, type NodeKeys, type Observation, type Reading, type Waiter } from "./observation";
 import { listOverlaps, mayOverlap } from "./overlaps/overlaps";
 import { type HoldEntry, HoldTable } from "./records/hold-table";
 import { HoldLedger } from "./records/ledger";
@@ -38,7 +39,6 @@ import { type HoldEvent, step } from "./step";
 import { recallTtl } from "./validity/ttl";
 import { findLostHold } from "./validity/validity";
 import { Attempts } from "./verdict/attempts";
-import { GuardRefusals } from "./verdict/guard-refusals";
 
 /**
  * The delay after which an ended hold is counted, when an operator's action and the fate of its holder are known. A
@@ -86,7 +86,7 @@ export class Holds {
   readonly families = this.familyRecords.families;
   readonly values = new ValueScopes();
   readonly attempts = new Attempts();
-  readonly guardRefusals = new GuardRefusals();
+  readonly reclaims = new AwaitedReclaims();
   readonly baselines: Baselines;
   readonly series: Series;
   readonly ledger = new HoldLedger();
@@ -97,8 +97,6 @@ export class Holds {
   /** See `ViewContext.lacksQuorum`. */
   lacksQuorum = false;
   readonly #inferredEnds = new RecentMap<number>(2000);
-  /** By family, the TTL of its latest hold, if that had a token of the engine. An inferred hold shows neither. */
-  readonly #engineTtls = new RecentMap<number>(2000);
   readonly #actedOn = new RecentMap<true>(20_000);
   readonly #rules: LockRules | undefined;
   readonly #isRetired: IsRetired;
@@ -233,6 +231,23 @@ export class Holds {
    * an `absence`.
    */
   observe(resource: string, seen: Reading): void {
+    const hold = this.findCurrentState(resource);
+    const isOwn = seen.fingerprint === null || seen.fingerprint === hold?.record.fingerprint;
+    if (!isOwn) this.reclaims.giveUp(resource);
+    else if (isHeld(seen.verdict)) this.reclaims.discard(resource);
+    else if (this.#awaitsReclaim(resource, seen)) {
+      this.reclaims.postpone(resource, seen.at, () => this.#observe(resource, seen));
+      return;
+    }
+    this.#observe(resource, seen);
+  }
+
+  #awaitsReclaim(resource: string, observation: Observation): boolean {
+    const hold = this.findCurrentState(resource);
+    return this.reclaims.has(resource) || (hold !== undefined && mayBeReclaimed(hold, observation, this.#disruptions));
+  }
+
+  #observe(resource: string, seen: Reading): void {
     const absence = { kind: "absence", nodeKeys: seen.nodeKeys, next: seen } as const;
     this.#stepPast(resource, absence, seen.at);
     let entry = this.table.current.get(resource);
@@ -247,16 +262,9 @@ export class Holds {
     this.#step(entry, seen, seen.at);
     // A renewal with `fromMs` raised the TTL greatly. It is offered for storage at once, because CLI commands learn of
     // it only from the stored hold.
-    const { renewedAt, kind, ttlMs } = entry.hold.record;
+    const { renewedAt } = entry.hold.record;
     if (renewedAt !== record.renewedAt && renewedAt.at(-1)?.fromMs !== undefined) this.#offer(entry, seen.at);
-    const family = this.families.find(resource);
-    this.baselines.intervals.noteRenewals(family, renewalTimes, entry.hold.renewalTimes);
-    if (kind !== "hold" || record.kind === "hold") return;
-    if (seen.isEngineToken && ttlMs !== null) this.#engineTtls.set(family, ttlMs);
-    else this.#engineTtls.delete(family);
-    // An overlap waits for this, also if the hold is never confirmed.
-    if (seen.isEngineToken && this.table.listPast(resource).some(({ hold }) => hold.record.end === "lost"))
-      this.#settleLater(entry, seen.at);
+    this.baselines.intervals.noteRenewals(this.families.find(resource), renewalTimes, entry.hold.renewalTimes);
   }
 
   /** Learns a lock's family and the usual TTL from the start of a hold. */
@@ -268,9 +276,16 @@ export class Holds {
   /**
    * Closes the current hold of a lock that has left the list.
    *
-   * @returns how the hold ended
+   * @returns how the hold ended; null while it may be reclaimed
    */
   remove(resource: string, nodeKeys: NodeKeys, isHidden: boolean): HoldRecord["end"] {
+    if (!this.#awaitsReclaim(resource, { kind: "absence", nodeKeys, isHidden }))
+      return this.#remove(resource, nodeKeys, isHidden);
+    this.reclaims.postpone(resource, nodeKeys.at, () => this.#remove(resource, nodeKeys, isHidden));
+    return null;
+  }
+
+  #remove(resource: string, nodeKeys: NodeKeys, isHidden: boolean): HoldRecord["end"] {
     const entry = this.table.current.get(resource);
     if (entry === undefined) return null;
     this.#stepPast(resource, { kind: "absence", nodeKeys }, nodeKeys.at);
@@ -298,10 +313,7 @@ export class Holds {
       byLayout ?? this.familyRecords.findLayoutPurpose(inferred.resource),
     );
     const { age } = PURPOSES[purpose];
-    const { resource, endedAt, heldMs } = inferred;
-    const ttlMs = this.#engineTtls.get(this.families.find(resource));
-    if (!isCountable(purpose, heldMs) || this.#isRefusedByGuard(resource, endedAt - (heldMs ?? 0), endedAt, ttlMs))
-      return;
+    if (!isCountable(purpose, inferred.heldMs)) return;
     // A short hold that seems to begin after the current hold did is taken for a write to that hold's key.
     const { valueSince = null, record } = this.findCurrentState(inferred.resource) ?? {};
     const isRewrite = (valueSince ?? record?.firstSeenAt ?? now) < inferred.endedAt - (inferred.heldMs ?? 0);
@@ -355,8 +367,9 @@ export class Holds {
    */
   noteAction(auditEntry: AuditEntry, epochOffsetMs: number, isStored = false): void {
     const done = readAction(auditEntry, epochOffsetMs);
-    const entries = this.table.list(auditEntry.target);
     if (done === null) return;
+    this.reclaims.giveUp(auditEntry.target);
+    const entries = this.table.list(auditEntry.target);
     const { fingerprint, action, tokenRemoval } = done;
     const own = entries.filter(({ hold }) => hold.record.fingerprint === fingerprint);
     if (own.some(({ hold }) => hold.tokenRemovals.some(({ id }) => id === auditEntry.id))) return;
@@ -374,6 +387,11 @@ export class Holds {
 
   /** Adds what a client reports of a hold. Most reports repeat what is known. */
   noteReport(resource: string, fingerprint: string, report: HoldReport, now: number): void {
+    if (!this.reclaims.has(resource)) this.#noteReport(resource, fingerprint, report, now);
+    else this.reclaims.postpone(resource, now, () => this.#noteReport(resource, fingerprint, report, now));
+  }
+
+  #noteReport(resource: string, fingerprint: string, report: HoldReport, now: number): void {
     const entry = this.table
       .list(resource)
       .findLast(({ hold: { record } }) => record.kind === "hold" && record.fingerprint === fingerprint);
@@ -507,6 +525,10 @@ export class Holds {
    */
   settle(now: number, isLast = false): void {
     const max = isLast ? Number.POSITIVE_INFINITY : SETTLED_AT_ONCE;
+    for (const resource of this.reclaims.listOverdue(isLast ? Number.POSITIVE_INFINITY : now)) {
+      this.reclaims.giveUp(resource);
+      this.#news.revised.add(resource);
+    }
     this.#explain(now, max);
     if (this.#unexplained.size > 0) return;
     // The index of the first entry that stays queued, because it is not due or exceeds `max`; -1 if none stays.
@@ -519,27 +541,12 @@ export class Holds {
       if (!isLasting(hold)) {
         // This entry was queued while the hold lasted. The hold's end has queued a later one, which settles it.
         if (isQueuedAgain) continue;
-        const { resource, startedAt, seenAt, ttlMs, end, actions } = hold.record;
-        const mayBeRefused = hold.mayBeRefused && end === "released" && actions.length === 0;
-        const isAttempt =
-          this.attempts.hasFailed(hold) ||
-          (mayBeRefused && this.#isRefusedByGuard(resource, startedAt, seenAt, ttlMs ?? undefined));
+        const isAttempt = this.attempts.hasFailed(hold);
         this.#step(entry, { kind: "settled", at: now, holder: hold.findHolder?.() ?? null, isAttempt }, now);
-      } else if (hold.mayBeRefused) this.#step(entry, { kind: "lasted" }, now);
+      }
       this.#offer(entry, now);
       this.#noteOverlapping(hold.record);
     }
-  }
-
-  #settleLater(entry: HoldEntry, now: number): void {
-    if (this.#settling.length < SETTLING_MAX) this.#settlesAt.set(entry, now + SETTLE_MS);
-    pushBounded(this.#settling, { entry, at: now + SETTLE_MS }, SETTLING_MAX, "settling_holds");
-  }
-
-  #isRefusedByGuard(resource: string, startedAt: number, endedAt: number, ttlMs: number | undefined): boolean {
-    return (
-      ttlMs !== undefined && this.guardRefusals.isRefused({ startedAt, endedAt, ttlMs }, this.table.list(resource))
-    );
   }
 
   #step(entry: HoldEntry, observation: Observation, now: number): void {
@@ -567,7 +574,8 @@ export class Holds {
           this.baselines.expectations.noteOverdue(resource, false);
           this.vacancies.noteEnd(entry, this.#rules?.match(resource) ?? null);
         }
-        this.#settleLater(entry, now);
+        if (this.#settling.length < SETTLING_MAX) this.#settlesAt.set(entry, now + SETTLE_MS);
+        pushBounded(this.#settling, { entry, at: now + SETTLE_MS }, SETTLING_MAX, "settling_holds");
         break;
       case "lost":
       case "claimed":

@@ -56,8 +56,6 @@ export type Observation =
   | { readonly kind: "disruptions"; readonly at: number }
   /** It ended long enough ago to know the fate of its holder, and whether it was only a failed attempt. */
   | { readonly kind: "settled"; readonly at: number; readonly holder: HolderFacts | null; readonly isAttempt?: boolean }
-  /** It has lasted too long for an attempt. */
-  | { readonly kind: "lasted" }
   /** What only the comparison with other holds shows. */
   | {
       readonly kind: "family";
@@ -108,8 +106,6 @@ export interface Reading {
   readonly isFound: boolean;
   /** The token is the marker that a revoke wrote. */
   readonly isRevoked: boolean;
-  /** The token has the form of the engine's. */
-  readonly isEngineToken?: boolean;
   /** No other holder can have this value. */
   readonly namesHolder: boolean;
   /** The value has a holder's name with a number, such as `web-1:4242`. A name without one may be a whole service's. */
@@ -232,7 +228,6 @@ export function toReading(
       changes.some(({ stall }) => stall !== undefined && isGap(stall)) ||
       states.every(({ key }) => key?.isFound !== false || (fingerprint !== null && key.fingerprint !== fingerprint)),
     isRevoked: recognition?.id === REVOKED_LAYOUT_ID,
-    isEngineToken: Boolean(clientTag),
     namesHolder: valueKind === "token",
     namesProcess: /\d/.test(recognition?.unmaskedLabel ?? recognition?.holderLabel ?? holderName ?? ""),
     scope: values.find({ type, valueKind, clientTag, recognition, fingerprint }, hasKnownClient),

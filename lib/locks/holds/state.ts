@@ -84,8 +84,6 @@ export interface HoldDraft {
   isRenewalUndated: boolean;
   /** The last write was not seen to be a renewal. It may be an acquire, so no renewal is expected. */
   mayBeReacquired: boolean;
-  /** It has a token of the engine, and was not renewed, reported or settled yet. The guard may have refused it. */
-  mayBeRefused: boolean;
   findHolder: Reading["findHolder"];
   /** Its token identifies this holder, so a later write of the same value is this holder's. */
   namesHolder: boolean;
@@ -133,7 +131,6 @@ export function createState(record: HoldRecord): HoldDraft {
     expiryMovedAt: null,
     isRenewalUndated: false,
     mayBeReacquired: false,
-    mayBeRefused: false,
     findHolder: null,
     namesHolder: record.client !== null,
     releasesByTtl: false,

@@ -23,14 +23,10 @@ export interface Step {
   readonly events: readonly HoldEvent[];
 }
 
-/** The observations that decide whether the guard refused a hold. */
-const ENDS_DOUBT = new Set<Observation["kind"]>(["claim", "late_release", "lasted", "settled"]);
-
 /** @param disruptions what is known to have happened to the servers */
 export function step(before: HoldState, observation: Observation, disruptions: readonly ServerDisruption[]): Step {
   const hold = copyState(before);
   apply(hold, observation, disruptions);
-  if (hold.record.renewals > 0 || ENDS_DOUBT.has(observation.kind)) hold.mayBeRefused = false;
   const events: HoldEvent[] = [];
   for (const { event, hasHappened } of TESTS) if (hasHappened(before, hold)) events.push(event);
   const open = before.record.conditions.at(-1);
@@ -104,8 +100,6 @@ function apply(hold: HoldDraft, observation: Observation, disruptions: readonly 
     case "settled":
       if (observation.isAttempt) hold.record.kind = "keys";
       applySettling(hold, observation.holder, observation.at);
-      break;
-    case "lasted":
       break;
     case "family":
       Object.assign(hold.record, observation.fields);

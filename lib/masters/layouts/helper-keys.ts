@@ -6,7 +6,8 @@ import { isGuardKey } from "@/lib/engine/core";
  */
 export const LOCK_LIKE_NAME = /(?<![bc])lock|mutex|(?<!re)lease|semaphore|leader(?!board)/i;
 
-const GUARD_MARKER = /redlock:\{guard\}:(?:auto|node)$/;
+/** The engine of 0.14 writes `auto` in place of `losses`. */
+const GUARD_MARKER = /redlock:\{guard\}:(?:auto|losses|node)$/;
 
 /** Whether it is a marker of the engine's restart guard, with or without the key prefix of an application. */
 export function isGuardMarker(key: string): boolean {

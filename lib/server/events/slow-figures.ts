@@ -7,7 +7,17 @@ const EVERY_MS = 5000;
 /** The fields of a cluster that differ in every reading. */
 const FIGURES = new Set([
   ...["readAt", "nodeTimeoutMs", "behindMs", "uptimeMs", "roundTripMs", "voteLimitMs", "clockOffsetMs"],
-  ...["keys", "keysPerSecond", "progress", "ageMs", "passAgeMs", "lastAnswerMsAgo", "quarantinedForMs", "lagMs"],
+  ...[
+    "keys",
+    "keysPerSecond",
+    "progress",
+    "ageMs",
+    "passAgeMs",
+    "lastAnswerMsAgo",
+    "quarantinedForMs",
+    "lagMs",
+    "agoMs",
+  ],
 ]);
 
 /** Holds back the `cluster` and `locks` events in which only figures changed, and sends the latest of each every `EVERY_MS`. */

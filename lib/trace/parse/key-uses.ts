@@ -6,7 +6,7 @@ import { hash } from "node:crypto";
 import { isUnlockKey } from "@/lib/masters/layouts";
 import { type Call, copyText, isScript, unescapeBytes } from "./calls";
 import { type Effect, listEffects } from "./commands";
-import { withoutGuard } from "./guard-markers";
+import { findHolderScript, withoutGuard } from "./guard-markers";
 import { READING_SCRIPTS, REMOVAL_SCRIPTS } from "./own-commands";
 
 /** What one call (a command or a script) did to one key. */
@@ -82,6 +82,19 @@ export function listKeyUses(sent: Call): KeyUse[] {
   const id = /^eval(_ro)?$/.test(call.name) ? hashScript(source) : source;
   if (READING_SCRIPTS.has(id)) return [];
   const effects = inner.flatMap((command) => listEffects(command, serverAt));
+  // A check changes nothing. A reclaim continues a hold that began before the server did, so it is no acquire or renewal.
+  if (findHolderScript(sent) !== null) {
+    const written = new Set(effects.filter(isWrite).map(({ key }) => key));
+    return Array.from(written, (key) => ({
+      key,
+      address,
+      at,
+      serverAt,
+      unit,
+      effects: [{ key, kind: "unknown" }],
+      script: null,
+    }));
+  }
   const keys = rest.slice(0, Number(keyCount));
   const values = rest.slice(Number(keyCount));
   const [value = "", ttl] = values;

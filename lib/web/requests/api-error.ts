@@ -17,6 +17,7 @@ const NEXT_STEPS: Readonly<Record<ApiErrorCode, string>> = {
   connection_failed: "Nothing was saved.",
   not_embedded: "Stop or start this node on its host.",
   guard_off: "No action needed: no node is quarantined.",
+  locks_held: "Nothing was changed.",
   lab_busy: "Watch the current run, or take it over and stop it.",
   lab_unavailable: "Fix this error and try again.",
   trace_busy: "Try again when it finishes.",

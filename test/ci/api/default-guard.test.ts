@@ -28,7 +28,7 @@ async function lockBriefly() {
   await settled();
 }
 
-test("watching writes nothing, the first acquire needs no wait, and no marker is listed as a lock", async () => {
+test("watching writes nothing, the first acquire outlasts the grace period, and no marker is listed as a lock", async () => {
   await api.ownConsole();
   expect(await api.everywhere((client) => client.dbsize())).toEqual([0, 0, 0]);
   expect((await api.acquire("first")).outcome).toBe("acquired");
@@ -63,14 +63,17 @@ test("an emptied quorum refuses locks and is an issue without an alert, until th
   await untilLosses("emptied", "emptied", undefined);
 
   const refusal = await api.acquire("next");
-  expect(refusal.reason).toMatch(/2 nodes are quarantined for another \d+s.* "End quarantine"/);
+  expect(refusal.reason).toMatch(/Holders may still reclaim their locks. Try again in \d+s.$/);
+  const waits = (await api.cluster()).nodes.flatMap(({ recentLoss }) => recentLoss?.quarantinedForMs ?? []);
+  expect(waits.map((ms) => ms > 10_000 && ms <= 30_000)).toEqual([true, true]);
   expect(refusal.votes[0]?.reason).toContain("restarted without its data");
   expect((await api.detail("next")).nextChance.text).toContain("engine clients");
   expect(await listIssues()).toMatchObject([{ trouble: "quarantined", severity: "warning", nodes: ["a", "b"] }]);
   const { alerts } = await dataOf(callApi("alerts"), alertListSchema);
   expect(alerts.map(({ cause }) => cause)).not.toContain("quarantined");
 
-  const { nodes } = await dataOf(post("cluster/bootstrap"), bootstrapAnswerSchema);
+  const { nodes, keys } = await dataOf(post("cluster/bootstrap"), bootstrapAnswerSchema);
+  expect(keys).toContain(MARKER);
   expect(nodes.map(({ admitted }) => admitted)).toEqual([true, true, true]);
   await untilLosses(undefined, undefined, undefined);
   expect((await listIssues()).map(({ trouble }) => trouble)).not.toContain("quarantined");
@@ -89,4 +92,30 @@ test("a read-only console shows an application's loss, and writes nothing", asyn
   await until(async () => (await listLosses())[2] === "missing", "the loss");
   expect((await api.cluster()).nodes[2]?.recentLoss?.reason).toContain("new to the engine");
   expect(await api.everywhere((client) => client.exists("redlock:{guard}:node"))).toEqual([0, 0, 0]);
+});
+
+test("bootstrap is refused while a lock is lost, or lacks its key on a node with a recent loss", async () => {
+  await api.ownConsole();
+  expect((await api.acquire("payroll")).outcome).toBe("acquired");
+  await settled();
+  const refusal = { code: "locks_held", message: expect.stringContaining("(payroll)") };
+  for (const name of ["a", "b", "c"]) {
+    await api.server(name).client.flushall();
+    await until(async () => (await api.server(name).client.exists(MARKER)) === 1 || name === "c", "the next check");
+    await settled();
+    expect(await errorOf(post("cluster/bootstrap"))).toMatchObject(refusal);
+  }
+});
+
+test("the console reclaims its own lock, but not on a node that it skips", async () => {
+  await api.ownConsole();
+  const skipping = (await api.acquire("skipping", { skipNodes: [] })).lock?.token;
+  const plain = (await api.acquire("plain")).lock?.token;
+  const extension = { token: skipping, ttlMs: 30_000, skipNodes: ["c"] };
+  expect((await api.act("skipping", "extend", extension)).status).toBe(200);
+  for (const name of ["c", "a"]) {
+    await api.server(name).restart();
+    await until(async () => (await api.server(name).client.get("plain")) === plain, "the reclaim");
+  }
+  await expect.poll(() => api.holders("skipping")).toEqual([skipping, skipping, null]);
 });

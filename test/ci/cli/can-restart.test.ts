@@ -167,7 +167,7 @@ test("it waits after another node's loss, but only once an engine client has fou
     return (await servers[0].client.exists(MARKER)) === 1;
   }, "the application to record the loss");
   await application.quit();
-  const refusal = /^Not yet\. Engine clients quarantine a for another .*restarted without its data/;
+  const refusal = /^Not yet\. Wait .*, until engine clients trust a again: it restarted without its data/;
   expect(await run(["can-restart", "b"])).toMatchObject({ code: 1, out: expect.stringMatching(refusal) });
   await servers[0].restart();
   expect(await run(["can-restart", "b"])).toMatchObject({ code: 0 });

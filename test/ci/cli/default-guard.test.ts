@@ -33,7 +33,7 @@ test("a job does not start while one node still has the key that the others lost
   expect(await runJob("--wait", "300ms")).toMatchObject({ code: 75 });
 }, 120_000);
 
-test("an emptied quorum is an outage for run, which names the way out, and nodes still exits with 0", async () => {
+test("an emptied quorum is an outage for run, which names the wait, and nodes still exits with 0", async () => {
   const { servers, application, run, runJob } = await setUp();
   await lockOnce(application);
   for (const server of servers.slice(1)) {
@@ -46,11 +46,26 @@ test("an emptied quorum is an outage for run, which names the way out, and nodes
   }
   const { code, err } = await runJob();
   expect(code).toBe(69);
-  expect(err).toMatch(/b: quarantined, it restarted without its data.*c: quarantined.*another \d+s.*"End quarantine"/);
+  expect(err).toMatch(/b: quarantined, it restarted without its data.*c: quarantined.*Try again in \d+s/);
   expect(await run(["nodes"])).toMatchObject({
     code: 0,
-    err: expect.stringMatching(/b: Quarantined for .*: it restarted without its data/),
+    err: expect.stringMatching(
+      /Nodes b, c restarted without data. New locks of engine clients wait for up to [12]\ds./,
+    ),
+    out: expect.not.stringContaining("admitted"),
   });
-  expect(await run(["bootstrap", "--no-lock-is-held", "--reason", "test"])).toMatchObject({ code: 0 });
+  expect(await run(["bootstrap", "--no-lock-is-held", "--reason", "test"])).toMatchObject({
+    code: 0,
+    err: expect.stringMatching(/redlock:.guard.:losses.*key prefix/),
+  });
   expect(await runJob()).toMatchObject({ code: 0 });
+}, 120_000);
+
+test("a direct bootstrap is refused while only one node has an application's key", async () => {
+  const { servers, application, run, runJob } = await setUp();
+  await application.acquire(["payroll"], 60_000);
+  for (const { client } of servers.slice(1)) await client.flushall();
+  expect(await runJob()).toMatchObject({ code: 0 });
+  const { code, err } = await run(["bootstrap", "--no-lock-is-held", "--reason", "test"]);
+  expect([code, err]).toEqual([1, expect.stringContaining("(payroll)")]);
 }, 120_000);

@@ -19,3 +19,11 @@ test("the quorum scenario passes its checks on real servers, and leaves no clien
   expect(blindSpots(run, scenario, FORGERIES[scenario.id])).toEqual([]);
   expect(clientPids(run).filter(isAlive)).toEqual([]);
 });
+
+test("in the crash scenario, the holder with the restart guard reclaims its key", async () => {
+  const scenario = SCENARIOS["crash-restart"];
+  const run = await lab.play(scenario, { seed: 7 });
+  expect(troublesOf(run)).toEqual([]);
+  expect(run.events).toContainEqual(expect.objectContaining({ text: expect.stringContaining("Carol has reclaimed") }));
+  expect(blindSpots(run, scenario, FORGERIES[scenario.id])).toEqual([]);
+});

@@ -51,13 +51,18 @@ test("a node that comes back empty is kept out, says why and for how long, and a
   expect(node?.quarantineReason).toMatch(/marker is missing/);
   expect(await cluster()).toMatchObject({ voting: 4, canLose: 1 });
 
-  const { outcome, votes } = await acquire("second");
+  const { outcome, votes, lock } = await acquire("second");
   expect(outcome).toBe("acquired");
   expect(votes.find((vote) => vote.node === "e")).toMatchObject({ vote: "quarantined", reason: expect.any(String) });
   const detail = await dataOf(callApi(`locks/${resourceIdOf("second")}`), lockDetailSchema);
   expect(detail.nodes.filter(({ quarantined }) => quarantined).map(({ node: id }) => id)).toEqual(["e"]);
 
   expect(await errorOf(bootstrap({}))).toMatchObject({ status: 400 });
+  expect(await errorOf(bootstrap({ reason: "nothing is held" }))).toMatchObject({
+    code: "locks_held",
+    message: expect.stringContaining("1 lock with missing keys (second)"),
+  });
+  await callApi(`locks/${resourceIdOf("second")}/release`, { method: "POST", body: { token: lock?.token } });
   const { nodes } = await dataOf(bootstrap({ reason: "nothing is held" }), bootstrapAnswerSchema);
   expect(nodes).toEqual([..."abcde"].map((id) => ({ node: id, admitted: true, reason: null })));
   expect((await cluster()).voting).toBe(5);

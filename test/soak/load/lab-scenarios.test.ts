@@ -100,7 +100,7 @@ describe("every scenario of the lab, on real processes", () => {
   test.each([
     ["hung-node", "paused (SIGSTOP)"],
     ["reply-lost", "blocks responses"],
-    ["crash-restart", "quarantined"],
+    ["crash-restart", "reclaimed"],
     ["partition", "restored"],
   ])("the event log of %s says: %s", (play, words) => {
     expect(runOf(play).events.map((event) => wordsOf(event))).toContainEqual(expect.stringContaining(words));

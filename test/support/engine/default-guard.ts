@@ -2,7 +2,7 @@ import { type Lock, Redlock, type RedlockSettings } from "@/lib/engine/package";
 import { startRedisServers, type TestServer } from "../servers/redis-server";
 import { until } from "../until";
 
-export const MARKER = "redlock:{guard}:auto";
+export const MARKER = "redlock:{guard}:losses";
 
 /** A busy machine must not make a healthy node look silent. No other option is set. */
 export const PATIENT = { nodeTimeoutMs: 2000 };
@@ -51,7 +51,7 @@ export async function ageMarkers(servers: readonly TestServer[], ms: number): Pr
     const fields = ((await client.get(MARKER)) ?? "").split("|");
     const aged = fields.map((field, index) => {
       if (index === 1) return Number(field) + 1;
-      return index >= 3 && index <= 5 && field !== "0" ? Number(field) - ms : field;
+      return index >= 3 && index <= 7 && field !== "0" ? Number(field) - ms : field;
     });
     await client.set(MARKER, aged.join("|"));
   }

@@ -127,9 +127,14 @@ export const FORGERIES: Readonly<Partial<Record<LabScenarioId, Forgeries>>> = {
   },
   "crash-restart": {
     "Without the guard, Alice and Bob held the lock at the same time": [without("granted", isBy("B"))],
-    "With the guard, there was never more than one holder": [grantedBeside("D", "C")],
-    "With the guard, the restarted node was quarantined": [voted("D", silent)],
-    "Dave acquired the lock after Carol's expired": [grantedBeside("D", "C"), without("granted", isBy("D"))],
+    "With the guard, Carol reclaimed her key on the restarted node": [
+      changed("node", (event) => ({ ...event, keys: event.keys.map((key) => ({ ...key, holder: "somebody else" })) })),
+    ],
+    "Dave was refused by a quorum while Carol held the lock": [voted("D", silent)],
+    "Dave acquired the lock after Carol released it, with no overlap": [
+      grantedBeside("D", "C"),
+      without("granted", isBy("D")),
+    ],
   },
   "restart-always": KEPT,
   "restart-everysec": {

@@ -21,7 +21,6 @@ async function run(mode: Cluster["guard"]["mode"], ...changes: Partial<ClusterNo
 const OPEN = { voting: false, openToOthers: true };
 
 test.each([
-  [0, "a master behind Sentinel", "off", { ...OPEN, needsGuard: true }],
   [0, "a server on which only the console lacks a permission", "off", { ...OPEN, faults: ["Missing permission."] }],
   [1, "a replica", "off", { ...OPEN, replicaOf: "primary:6379" }],
   [1, "a quarantined server", "full", { ...OPEN, condition: "quarantined" }],

@@ -26,7 +26,7 @@ afterEach(clearBrowser);
 
 function wall(cluster: ReturnType<typeof clusterOf>, staleBecause: string | null = null): string {
   stubApi({ "GET /cluster": () => [cluster], "GET /causes": () => [causeList([])] });
-  show(<Wallboard cluster={cluster} staleBecause={staleBecause} />);
+  show(<Wallboard cluster={{ ...cluster, takenAt: null }} staleBecause={staleBecause} />);
   return screen.getByRole("heading", { level: 1 }).textContent ?? "";
 }
 
@@ -63,13 +63,13 @@ it("one node that is up is no reason for an alarm", async () => {
 
 it("a wallboard gives no all-clear while possible locks are unreviewed", async () => {
   stubApi({ "GET /causes": () => [{ ...causeList([]), possible: 3 }] });
-  show(<Wallboard cluster={clusterOf()} staleBecause={null} />);
+  show(<Wallboard cluster={{ ...clusterOf(), takenAt: null }} staleBecause={null} />);
   expect(await screen.findByRole("heading", { name: "Review needed" })).toBeTruthy();
 });
 
 it("a wallboard gives no all-clear while a lock is older than the console", async () => {
   stubApi({ "GET /causes": () => [causeList([], { olderThanConsole: 1 })] });
-  show(<Wallboard cluster={clusterOf()} staleBecause={null} />);
+  show(<Wallboard cluster={{ ...clusterOf(), takenAt: null }} staleBecause={null} />);
   expect(await screen.findByRole("link", { name: "1 lock is older than this console" })).toBeTruthy();
   expect(screen.getByRole("heading", { level: 1 }).textContent).toBe("Check older locks");
 });
@@ -77,7 +77,7 @@ it("a wallboard gives no all-clear while a lock is older than the console", asyn
 it("a wallboard names the three most urgent causes, and says how many more there are", async () => {
   const causes = ["one", "two", "three", "four", "five"].map((names) => causeOf({ id: names, names }));
   stubApi({ "GET /causes": () => [causeList(causes)] });
-  show(<Wallboard cluster={clusterOf()} staleBecause={null} />);
+  show(<Wallboard cluster={{ ...clusterOf(), takenAt: null }} staleBecause={null} />);
   await screen.findByText("and 2 more");
   const [first, , third, last, ...rest] = screen.getAllByRole("listitem").map(({ textContent }) => textContent);
   expect([first, third, last, rest]).toEqual([

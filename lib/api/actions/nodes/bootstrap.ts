@@ -1,9 +1,12 @@
 import * as z from "zod";
-import { AppError, endpoint } from "@/lib/contract";
+import { AppError, countOf, endpoint, maySeeLock, readableKey } from "@/lib/contract";
 import { describeVote } from "@/lib/engine/core";
 import type { ActionContext } from "../context";
 import { reasonSchema } from "../input";
 import { recorded } from "../record";
+
+const MARKERS = ["redlock:{guard}:losses", "redlock:{guard}:node"];
+const NAMES_MAX = 3;
 
 export const bootstrapAnswerSchema = z
   .strictObject({
@@ -16,6 +19,9 @@ export const bootstrapAnswerSchema = z
         }),
       )
       .describe("Result on each node. Status 200 does not mean that all were admitted."),
+    keys: z
+      .array(z.string())
+      .describe("The markers that were cleared, where they exist. Those under an application's key prefix are not."),
   })
   .meta({ title: "BootstrapResult" });
 
@@ -26,12 +32,13 @@ export const bootstrapAnswerSchema = z
 export const bootstrap = endpoint("POST /cluster/bootstrap", {
   summary: "Declare that no lock is held, so that all nodes vote immediately",
   role: "admin",
-  errors: ["guard_off"],
+  errors: ["guard_off", "locks_held"],
   body: z.strictObject({ reason: reasonSchema }),
   answer: bootstrapAnswerSchema,
   async run({ body: { reason } }, context: ActionContext) {
     if (context.cluster.guard.mode === "off")
       throw new AppError("guard_off", "The restart guard is off (REDLOCK_GUARD=off), so no node is quarantined.");
+    await refuseIfLocksAreHeld(context);
     const intent = { action: "cluster.bootstrapped", target: "cluster", reason, details: {} } as const;
     return recorded(context, intent, async () => {
       const nodes = await Promise.all(
@@ -42,7 +49,27 @@ export const bootstrap = endpoint("POST /cluster/bootstrap", {
         }),
       );
       const admitted = nodes.filter((node) => node.admitted).length;
-      return { answer: { nodes }, outcome: `admitted ${admitted} of ${nodes.length}`, details: { nodes } };
+      return {
+        answer: { nodes, keys: MARKERS },
+        outcome: `admitted ${admitted} of ${nodes.length}`,
+        details: { nodes },
+      };
     });
   },
 });
+
+/** @throws AppError locks_held */
+async function refuseIfLocksAreHeld({ cluster, caller }: ActionContext): Promise<void> {
+  const locks = await cluster.inventory.listUnprotected();
+  if (locks.length === 0) return;
+  const names = locks
+    .filter((resource) => maySeeLock(caller.person, { resource, certainty: "confirmed" }))
+    .slice(0, NAMES_MAX)
+    .map(readableKey);
+  const examples =
+    names.length === 0 ? "" : ` (${names.join(", ")}${locks.length > names.length ? " and others" : ""})`;
+  throw new AppError(
+    "locks_held",
+    `Engine clients may still rely on ${countOf(locks.length, "lock")} with missing keys${examples}, which a second client could then acquire. Wait until they are released or have expired.`,
+  );
+}

@@ -208,12 +208,12 @@ async function refusal(
   // Acquired after the client closed its connection.
   if (outcome.kind === "acquired") await outcome.lock.release();
   const kind = outcome.kind === "acquired" ? "aborted" : outcome.refusal;
-  const { masters } = context.cluster;
+  const { masters, guard } = context.cluster;
   const setupReason = kind === "quorum_unreachable" || kind === "deadline" ? explainReplicas(masters) : null;
   const reason =
     kind === "aborted" && context.console.stopping.aborted
       ? STOPPING_REASON
-      : (setupReason ?? reasonOf(kind, votes, { waitMs, n: masters.length }));
+      : (setupReason ?? reasonOf(kind, votes, { waitMs, n: masters.length, hasFullGuard: guard.isFull }));
   return {
     outcome: `not_acquired: ${kind}`,
     details: { votes },
@@ -241,7 +241,7 @@ function explainReplicas(masters: readonly Master[]): string | null {
 export function reasonOf(
   kind: Extract<AcquireOutcome<Lock>, { readonly kind: "not_acquired" }>["refusal"],
   votes: readonly Vote[],
-  { waitMs, n }: { readonly waitMs: number; readonly n: number },
+  { waitMs, n, hasFullGuard }: { readonly waitMs: number; readonly n: number; readonly hasFullGuard: boolean },
 ): string {
   const quorum = quorumOf(n);
   const able = votes.filter(({ vote }) => vote === "granted" || vote === "refused").length;
@@ -249,20 +249,20 @@ export function reasonOf(
   const keys = refused.map(({ holder }) => (holder ? `a token with hash ${holder}` : "a non-lock key"));
   const holders = [...new Set(keys)].join(" and ");
   const quarantined = votes.filter(({ vote }) => vote === "quarantined").length;
+  const hint = quarantineHint(votes, hasFullGuard);
   switch (kind) {
     case "held_by_other":
       if (n === 1) return `Blocked by ${holders}.`;
       return `Blocked by ${holders} on ${refused.length} of ${n} nodes${quarantined === 0 ? "" : `, with ${quarantined} more in quarantine`}; quorum is ${quorum}.`;
     case "quorum_unreachable":
-      if (n === 1) return `The node could not grant the lock.${quarantineHint(votes)}`;
-      return `No quorum: ${able} of ${n} nodes could vote, ${quorum} needed.${quarantineHint(votes)}`;
+      if (n === 1) return `The node could not grant the lock.${hint}`;
+      return `No quorum: ${able} of ${n} nodes could vote, ${quorum} needed.${hint}`;
     case "too_late":
       return `${n === 1 ? "The node" : "A quorum"} granted the lock, but no validity was left. Use a longer TTL.`;
     case "deadline":
-      if (n === 1 && refused.length === 0)
-        return `Not granted within ${formatDuration(waitMs)}.${quarantineHint(votes)}`;
+      if (n === 1 && refused.length === 0) return `Not granted within ${formatDuration(waitMs)}.${hint}`;
       return refused.length === 0
-        ? `No quorum within ${formatDuration(waitMs)}: ${able} of ${n} nodes could vote, ${quorum} needed.${quarantineHint(votes)}`
+        ? `No quorum within ${formatDuration(waitMs)}: ${able} of ${n} nodes could vote, ${quorum} needed.${hint}`
         : `Still held by ${holders} after ${formatDuration(waitMs)}.`;
     case "aborted":
       return GONE_REASON;
@@ -272,10 +272,11 @@ export function reasonOf(
 }
 
 /** What to do about nodes in quarantine; empty when there are none. */
-function quarantineHint(votes: readonly Vote[]): string {
+function quarantineHint(votes: readonly Vote[], hasFullGuard: boolean): string {
   const left = votes.flatMap((vote) => (vote.vote === "quarantined" ? [vote.remainingMs ?? 0] : []));
   if (left.length === 0) return "";
-  const seconds = Math.ceil(Math.min(...left) / 1000);
+  const format = (ms: number): string => formatDuration(Math.ceil(ms / 1000) * 1000);
+  if (!hasFullGuard) return ` Holders may still reclaim their locks. Try again in ${format(Math.max(...left))}.`;
   const those = left.length === 1 ? "1 node is" : `${left.length} nodes are`;
-  return ` ${those} quarantined for another ${formatDuration(seconds * 1000)}. Wait or, if you are sure that no lock is held, select "End quarantine" on the Nodes page or run the bootstrap command.`;
+  return ` ${those} quarantined for another ${format(Math.min(...left))}. Wait or, if you are sure that no lock is held, select "End quarantine" on the Nodes page or run the bootstrap command.`;
 }

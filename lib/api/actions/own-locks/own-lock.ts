@@ -54,9 +54,10 @@ export async function acquireForRun(context: ActionContext, request: RunRequest)
     }
     const { refusal } = outcome;
     const votes = votesOf(await outcome.settled());
-    const answer = explainRefusal(context.cluster.guard.isFull, refusal, votes, {
+    const answer = explainRefusal(refusal, votes, {
       waitMs,
       n: context.cluster.masters.length,
+      hasFullGuard: context.cluster.guard.isFull,
     });
     return { answer, outcome: `not_acquired: ${refusal}`, details: { ...details, votes } };
   }).catch(async (error: unknown) => {
@@ -68,11 +69,11 @@ export async function acquireForRun(context: ActionContext, request: RunRequest)
 }
 
 /** Decides by the votes, since a wait ends as "deadline" whatever the cause. */
-function explainRefusal(hasFullGuard: boolean, ...[refusal, votes, attempt]: Parameters<typeof reasonOf>): RunOutcome {
+function explainRefusal(...[refusal, votes, attempt]: Parameters<typeof reasonOf>): RunOutcome {
   if (refusal === "aborted") return { kind: "refused", refusal, reason: "Interrupted." };
   const isRefused = votes.some(({ vote }) => vote === "refused");
   // In the mode auto, a quarantined node has granted the lock, and the key on another node is what blocks it.
-  const answers = ["granted", "refused", ...(isRefused && !hasFullGuard ? ["quarantined"] : [])];
+  const answers = ["granted", "refused", ...(isRefused && !attempt.hasFullGuard ? ["quarantined"] : [])];
   const failed = votes.filter(({ vote }) => !answers.includes(vote));
   if (votes.length - failed.length >= quorumOf(attempt.n)) {
     const cause = refusal === "quorum_unreachable" ? "held_by_other" : refusal;

@@ -1,6 +1,7 @@
 import * as z from "zod";
 import { CONSOLE_CLIENT_NAME, refusedField } from "@/lib/contract";
 import {
+  type AutoGuard,
   type LockNode,
   type NodeId,
   RedlockEngine,
@@ -72,6 +73,19 @@ export function chooseEngine(
   throw refusedField("body", "skipNodes", skipNodes.join(", "), "only for a lock that was acquired with skipNodes");
 }
 
+const SKIPPED = { kind: "unreachable", reason: "skipped on request" } as const;
+
+/** A skipped node gets no check and no reclaim either. */
+function toSkippableGuard(guard: AutoGuard, isSkipped: () => boolean): AutoGuard {
+  return {
+    get marker() {
+      return isSkipped() ? undefined : guard.marker;
+    },
+    check: (locks, serial) => (isSkipped() ? Promise.resolve(locks.map(() => SKIPPED)) : guard.check(locks, serial)),
+    onReconnect: (listener) => guard.onReconnect(listener),
+  };
+}
+
 class SkippableNode extends SendingNode {
   readonly id: NodeId;
   readonly limits: LockNode["limits"];
@@ -84,7 +98,7 @@ class SkippableNode extends SendingNode {
     super();
     this.id = node.id;
     this.limits = node.limits;
-    this.autoGuard = node.autoGuard;
+    this.autoGuard = node.autoGuard && toSkippableGuard(node.autoGuard, () => skipped.has(node.id));
     this.status = node.status.bind(node);
     this.#node = node;
     this.#skipped = skipped;
@@ -96,7 +110,7 @@ class SkippableNode extends SendingNode {
   }
 
   send<Name extends VerbName>(verb: Name, request: RequestOf<Name>, sink: VoteSink<VoteOf<Name>>, index: number): void {
-    if (this.#skipped.has(this.id)) sink.vote(index, { kind: "unreachable", reason: "skipped on request" }, 0);
+    if (this.#skipped.has(this.id)) sink.vote(index, SKIPPED, 0);
     else toSender(this.#node, systemClock).send(verb, request, sink, index);
   }
 }

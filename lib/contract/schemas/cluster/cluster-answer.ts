@@ -1,4 +1,5 @@
 import * as z from "zod";
+import { groupedBy } from "../../helpers/maps";
 import { identificationSchema } from "../holders/holder-connection";
 import { epochMs, remainingMs } from "../numbers";
 import { gapsSchema } from "./gaps";
@@ -107,17 +108,19 @@ export const nodeSchema = z
     quarantineReason: z.string().nullable().describe("Why the node is quarantined; null if it is not."),
     recentLoss: z
       .strictObject({
-        cause: z.string().describe("`missing`, `emptied`, `restarted`, `evicted`, `reset` or `replica`."),
+        cause: z.string().describe("`started`, `missing`, `emptied`, `restarted`, `evicted` or `replica`."),
         reason: z.string().describe("The cause, for display."),
         agoMs: remainingMs.describe("Time since an engine client found the loss (ms)."),
-        quarantinedForMs: remainingMs.describe("Longest time left until the node counts as any other (ms)."),
-        isEmptied: z.boolean().describe("It restarted empty. While a quorum did, each lock waits for its own TTL."),
+        quarantinedForMs: remainingMs.describe(
+          "How long new locks of engine clients still wait at most, up to 30s (ms); 0 if they do not wait.",
+        ),
+        isEmptied: z.boolean().describe("An engine client saw it restart without its data."),
       })
       .meta({ title: "RecentLoss" })
       .optional()
       .describe(
-        "Present if an engine client found that the node may have lost keys. It concerns only engine clients in " +
-          "the guard mode `auto`, which usually still get their locks, so the node stays `voting`.",
+        "Present for a minute after an engine client found that the node may have lost keys. It concerns only engine " +
+          "clients in the guard mode `auto` without a key prefix, so the node stays `voting`.",
       ),
     undrainable: z.boolean().describe("Whether an undrain would have an effect."),
     condition: z
@@ -130,12 +133,6 @@ export const nodeSchema = z
       .describe(
         "The node is not `voting`, but other libraries can use it: the reason is quarantine, a drain, " +
           "guard requirements or the console's permissions.",
-      ),
-    needsGuard: z
-      .literal(true)
-      .optional()
-      .describe(
-        "The node is `openToOthers` and found through Sentinel, while the console lacks the full restart guard.",
       ),
     isCopy: z
       .boolean()
@@ -322,18 +319,37 @@ export function servesApplications(node: ClusterNode, { guard }: Pick<Cluster, "
   return node.voting || (!isFull && node.openToOthers === true && node.replicaOf === undefined);
 }
 
-/** The nodes that restarted empty, if they are a quorum; otherwise none. Only then do engine clients wait with all nodes up. */
-export function findEmptiedQuorum({ nodes, quorum }: Pick<Cluster, "nodes" | "quorum">): readonly ClusterNode[] {
-  const emptied = nodes.filter(({ recentLoss }) => recentLoss?.isEmptied);
-  return emptied.length >= quorum ? emptied : [];
+/** How long new locks of engine clients wait at most, and the nodes with a recent loss; undefined without a wait. */
+export function findGuardWait(
+  cluster: Pick<Cluster, "nodes">,
+): { readonly remainingMs: number; readonly nodes: readonly ClusterNode[] } | undefined {
+  const nodes = cluster.nodes.filter(({ recentLoss }) => recentLoss?.quarantinedForMs);
+  const remainingMs = nodes[0]?.recentLoss?.quarantinedForMs;
+  return remainingMs === undefined ? undefined : { remainingMs, nodes };
 }
 
-/** What the recent losses of the nodes mean for locking. */
-export function describeRecentLosses(cluster: Pick<Cluster, "nodes" | "quorum">): string {
-  return findEmptiedQuorum(cluster).length > 0
-    ? "Engine clients get a lock only once its TTL has passed since the restart. Other clients ignore the quarantine."
-    : "Engine clients still get a lock if every node grants it, or a quorum without a recent loss. Other clients ignore the quarantine.";
+const LOSS_VERBS: Readonly<Record<string, string>> = {
+  started: "started without data",
+  missing: "had no marker, as after a flush",
+  emptied: "restarted without data",
+  restarted: "restarted or failed over",
+  replica: "failed over",
+  evicted: "evicted keys",
+};
+
+/** Names each recent loss once, as in "Nodes a, b restarted without data."; empty without one. */
+export function describeRecentLosses({ nodes, n }: Pick<Cluster, "nodes" | "n">): string {
+  const losses = nodes.flatMap(({ id, recentLoss }) => (recentLoss ? { id, cause: recentLoss.cause } : []));
+  return Array.from(
+    groupedBy(losses, ({ cause }) => LOSS_VERBS[cause] ?? "may have lost keys"),
+    ([verb, group]) => {
+      const names = `${group.length === 1 ? "Node" : "Nodes"} ${group.map(({ id }) => id).join(", ")}`;
+      return `${n === 1 ? "The node" : names} ${verb}.`;
+    },
+  ).join(" ");
 }
+
+export const GUARD_WAIT = "New locks of engine clients wait for up to";
 
 /** What is known about other clients while the console cannot acquire, although enough nodes are available. */
 export function describeOtherClients({ nodes }: Pick<Cluster, "nodes">): string {

@@ -29,7 +29,7 @@ interface Entry {
   reportedAt: number;
   /**
    * The `firstSeenAt` of the latest holds that are counted in the incident's `successors`, in ascending order. They can
-   * arrive in another order, since a hold that the guard may have refused waits until that is decided.
+   * arrive in another order.
    */
   counted: readonly number[];
   /** The clock offset when the incident was created, kept so that a step of the wall clock does not move it. */

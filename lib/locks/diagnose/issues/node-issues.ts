@@ -4,7 +4,7 @@ import {
   type ClusterNode,
   describeShardOutage,
   describeUnknownRoles,
-  findEmptiedQuorum,
+  findGuardWait,
   type Issue,
   NODE_TROUBLES,
   servesApplications,
@@ -49,8 +49,8 @@ export function listNodeIssues(cluster: Cluster): readonly NodeIssue[] {
   const { canLose } = assessAvailability(cluster);
   const hasQuorum = canLose >= 0;
   const blocksQuorum = (node: ClusterNode): boolean => !hasQuorum && !node.voting && !node.openToOthers && !node.isCopy;
-  const emptied = findEmptiedQuorum(cluster);
-  const troubleOf = (node: ClusterNode): Trouble | null => findTrouble(node, emptied.includes(node));
+  const awaited = findGuardWait(cluster)?.nodes.filter(({ recentLoss }) => recentLoss?.isEmptied) ?? [];
+  const troubleOf = (node: ClusterNode): Trouble | null => findTrouble(node, awaited.includes(node));
   const byKey = new Map<string, ClusterNode[]>();
   for (const node of cluster.nodes) {
     const trouble = troubleOf(node);
@@ -102,16 +102,16 @@ export function listServerIssues({ nodes }: Cluster): readonly NodeIssue[] {
  * alone is no trouble: one that is `openToOthers`, and a copy. `isCopy` is set where the nodes are one server and its
  * replicas, and another node stands for that server.
  *
- * @param isInEmptiedQuorum see `findEmptiedQuorum`; any other recent loss is no trouble
+ * @param isAwaited it restarted empty, and new locks wait; any other recent loss is no trouble
  */
-function findTrouble(node: ClusterNode, isInEmptiedQuorum: boolean): Trouble | null {
-  const { state, condition, voting, process, faults, openToOthers, needsGuard, isCopy } = node;
+function findTrouble(node: ClusterNode, isAwaited: boolean): Trouble | null {
+  const { state, condition, voting, process, faults, openToOthers, isCopy } = node;
   if (state === "down" || (process !== null && process.state !== "running")) return "down";
   if (state === "loading") return "loading";
   if (condition === "quarantined" || condition === "drained") return condition;
   if ((openToOthers || isCopy) && faults.length === 0) return null;
-  if (!voting && !needsGuard) return "not_voting";
-  if (isInEmptiedQuorum) return "quarantined";
+  if (!voting) return "not_voting";
+  if (isAwaited) return "quarantined";
   if (state === "slow") return "slow";
   return faults.length > 0 ? "faulty" : null;
 }

@@ -74,7 +74,6 @@ export function beginHold(
   if (record.ttlMs !== null && record.expiresAt !== null && !isFound)
     record.startedAt = Math.min(Math.round(at), Math.max(record.startedAt, record.expiresAt - record.ttlMs));
   const hold = createState(record);
-  hold.mayBeRefused = seen.isEngineToken === true;
   hold.fullMs = remainingMs;
   hold.startedAfter = seen.writtenAfter;
   // After an overwrite, two ages carry over: `occupiedSince`, since when the key has not been seen free, and for
@@ -149,7 +148,6 @@ export function applyReading(hold: HoldDraft, seen: Reading, disruptions: readon
   const { at, verdict, votes, nodeKeys } = seen;
   const hasQuorum = isHeld(verdict);
   if (!hold.isObserved) resume(hold, seen);
-  if (record.fingerprint === null) hold.mayBeRefused = seen.isEngineToken === true;
   record.fingerprint = seen.fingerprint ?? record.fingerprint;
   if (record.end === null) hold.findHolder ??= seen.findHolder;
   // Keys that were seen without a quorum were an attempt, so the hold begins with the write that completes its quorum.

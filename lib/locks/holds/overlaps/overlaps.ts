@@ -97,9 +97,6 @@ export function listOverlaps(
       // The current hold is listed last, even if it began first. `withEarlier` already covers that order.
       if (withEarlier !== null && later.record.startedAt <= first.startedAt) return [];
       if (first.purpose === "shared" && later.record.purpose === "shared") return [];
-      // An incident cannot be taken back, so keys that the guard may have refused wait until that is decided. A CLI
-      // command does not wait: it has seen neither the loss nor the acquire.
-      if (later.mayBeRefused && first.end === "lost" && (hold.ending !== null || later.record.isStartExact)) return [];
       const startedAt = findStart(later.record);
       if (later.record.kind !== "hold" || !(mayOverlap(hold, startedAt) || isPublished?.(first, later.record)))
         return [];

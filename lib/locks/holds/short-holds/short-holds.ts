@@ -3,7 +3,7 @@ import { type Clock, quorumOf } from "@/lib/engine/core";
 import { confirmKey, hasLockWord, isConfirmedByAgreement, isNameTooLong, looksLikeLock } from "@/lib/masters/layouts";
 import type { Failures } from "../../common/failures";
 import type { Scheduler } from "../../common/scheduler";
-import { findUncountedNodes, selectDeciding, type ViewContext } from "../../observe/context";
+import { findUncountedNodes, type ViewContext } from "../../observe/context";
 import { type EventLoopDelay, isGap } from "../../observe/event-loop-delay";
 import type { KeyState, NodeKeyState, TimedKeyReading } from "../../observe/mirror/key-state";
 import type { Mirror } from "../../observe/mirror/mirror";
@@ -231,15 +231,9 @@ export class ShortHolds {
   }
 
   /** Counts the holds that have ended. Call it at intervals, when all readings are assessed. */
-  async settle(readStall: () => ViewContext["stall"], context: ViewContext): Promise<void> {
+  async settle(readStall: () => ViewContext["stall"], { lacksQuorum, notCounted }: ViewContext): Promise<void> {
     const { scheduler, holds, mirror } = this.#setup;
-    const { lacksQuorum, notCounted, now } = context;
     holds.lacksQuorum = lacksQuorum === true;
-    const nodes = mirror.columns.map(({ master }) => ({ node: master.id, master }));
-    const losses = selectDeciding(nodes, context).map(
-      ({ node, master }) => [node, master.status().recentLoss] as const,
-    );
-    holds.guardRefusals.noteLosses(new Map(losses), now);
     this.#hasSeveralMasters =
       mirror.columns.length > 1 && !mirror.columns.some(({ master }) => notCounted?.(master.id));
     // Names that arrive during the pauses wait for the next call.

@@ -18,7 +18,7 @@ import type { Sources } from "../../observe/sources";
 import { readTopology, type Topology } from "../../observe/topology";
 import { listServerErrors } from "./error-remedies";
 import { describeSharing, hintsOf, warnOfMissedKeys } from "./hints";
-import { areWritesRefused, nextChanceOf, noteEmptiedQuorum, obstaclesOf } from "./obstacles";
+import { areWritesRefused, nextChanceOf, noteGuardWait, obstaclesOf } from "./obstacles";
 import { describeQueued, type EarlyWaiters, reuseWaiters, waitersOf } from "./waiters";
 import { findWatchedSince } from "./watched-since";
 
@@ -86,7 +86,7 @@ export async function detailOf(
     oldHolderMayActForMs: lock.revoked ? boundOldHolderMs(deciding) : undefined,
     hints: looksLikeData ? [] : [...hintsOf(deciding, layouts), ...describeSharing(facts)],
     obstacles,
-    nextChance: noteEmptiedQuorum(nextChanceOf([...selectDeciding(obstacles, topology)], fairQueue), topology),
+    nextChance: noteGuardWait(nextChanceOf([...selectDeciding(obstacles, topology)], fairQueue), topology),
     quorum: quorumOf(deciding.nodes.length),
     n: deciding.nodes.length,
     timeline: describeTimeline(holds, context.readAt),

@@ -7,6 +7,7 @@ import { quorumOf } from "@/lib/engine/core";
 import type { MasterStatus } from "@/lib/engine/redis";
 import { describeFairQueue } from "../../diagnose/assess/phrases";
 import type { FairQueue } from "../../diagnose/waits/fair-queues";
+import { measureGuardWaitMs } from "../../observe/guard-wait";
 import type { Topology } from "../../observe/topology";
 
 type Obstacle = Omit<LockDetail["obstacles"][number], "node">;
@@ -22,8 +23,6 @@ export type NodeState = Pick<
   | "quarantineReason"
   | "refusesGrants"
   | "faults"
-  | "needsGuard"
-  | "refusesWrites"
 >;
 
 const FREE: Obstacle = { canAcquire: true, reason: "No key.", freeInMs: 0 };
@@ -67,12 +66,10 @@ export function nextChanceOf(obstacles: LockDetail["obstacles"], queue?: FairQue
   return { inMs: null, text: `${text} Wait time unknown on ${stuck.join(", ")}.` };
 }
 
-/** Adds the wait of engine clients after a quorum restarted empty. It is no obstacle, since other clients do not wait. */
-export function noteEmptiedQuorum(chance: LockDetail["nextChance"], { statuses }: Topology): LockDetail["nextChance"] {
-  const emptied = [...statuses.values()].filter(({ recentLoss }) => recentLoss?.isEmptied);
-  if (emptied.length < quorumOf(statuses.size)) return chance;
-  const note = "After an empty restart, engine clients get a lock only once its TTL has passed.";
-  return { ...chance, text: `${chance.text} ${note}` };
+/** Adds the wait of engine clients after a loss of keys. It is no obstacle, since other clients do not wait. */
+export function noteGuardWait(chance: LockDetail["nextChance"], topology: Topology): LockDetail["nextChance"] {
+  if (measureGuardWaitMs(topology) === 0) return chance;
+  return { ...chance, text: `${chance.text} After a loss of keys, engine clients wait for up to 30s.` };
 }
 
 /** Whether so many nodes refuse the writes of every client that no quorum is left. */
@@ -102,11 +99,7 @@ function findNodeObstacle({ quarantined }: Reading, node: NodeState | undefined)
       `${node.role === "replica" ? "Replica. " : ""}The console cannot acquire on this node: ${node.faults.join(" ")}`,
     );
   }
-  // `refusesGrants` says why a node that replies would grant no lock. With `needsGuard` (a master behind Sentinels,
-  // without the full guard), the reason may be only that the console declines to acquire there. Such a node is an
-  // obstacle only if the server itself refuses writes.
-  if (node.refusesGrants !== null && (!node.needsGuard || node.refusesWrites))
-    return barred(`Would refuse: ${node.refusesGrants}.`);
+  if (node.refusesGrants !== null) return barred(`Would refuse: ${node.refusesGrants}.`);
   return null;
 }
 

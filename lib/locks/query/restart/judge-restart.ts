@@ -14,10 +14,8 @@ import {
   type ServerGroup,
   servesApplications,
 } from "@/lib/contract";
+import { RECENT_LOSS_MS } from "@/lib/engine/core";
 import type { RestartScope } from "./dependence";
-
-/** For this long after a loss of keys, engine clients do not count a node unless every node answers. */
-const RECENT_LOSS_MS = 60_000;
 
 export interface RestartFacts extends Pick<RestartCheck, "lockCount" | "locks"> {
   readonly cluster: Cluster;
@@ -92,9 +90,11 @@ function listQuorumObstacles(cluster: Cluster, node: ClusterNode): string[] {
     return [`Without ${node.id}, ${countOf(left, "node")} can grant locks, and a quorum needs ${quorum}${because}.`];
   }
   return others.flatMap(({ id, recentLoss }) => {
-    if (recentLoss === undefined || recentLoss.agoMs >= RECENT_LOSS_MS) return [];
+    if (recentLoss === undefined) return [];
     const left = formatDuration(1000 * Math.ceil((RECENT_LOSS_MS - recentLoss.agoMs) / 1000));
-    return `Engine clients quarantine ${id} for another ${left}: ${recentLoss.reason}.`;
+    const remedy =
+      recentLoss.cause === "evicted" ? " If it keeps evicting, waiting will not help: raise its maxmemory." : "";
+    return `Wait ${left}, until engine clients trust ${id} again: ${recentLoss.reason}.${remedy}`;
   });
 }
 

@@ -1,5 +1,6 @@
 import { afterAll, expect, test } from "vitest";
 import { clusterStatus } from "@/components/nodes/cluster-status";
+import { acquireAnswerSchema } from "@/lib/api/actions";
 import { clusterSchema, issueListSchema } from "@/lib/contract";
 import { callApi, dataOf } from "../../support/console/api";
 import { startConsoleForFile } from "../../support/console/api-console";
@@ -30,8 +31,13 @@ async function readState() {
   return { title: clusterStatus(cluster).title, node: cluster.nodes[0], causes };
 }
 
-test("a successful failover is a warning about the failover", async () => {
-  await expect.poll(readState).toMatchObject({ title: "Node up", node: { needsGuard: true }, causes: [] });
+test("the console acquires through Sentinel, and a successful failover is a warning about the failover", async () => {
+  await expect.poll(readState).toMatchObject({ title: "Node up", node: { voting: true }, causes: [] });
+  const body = { resources: ["job"], ttlMs: 1000 };
+  expect(await dataOf(callApi("locks", { method: "POST", body }), acquireAnswerSchema)).toMatchObject({
+    outcome: "acquired",
+  });
+  await expect.poll(() => master.client.exists("job")).toBe(0);
   await master.kill();
   await expect.poll(readState).toMatchObject({
     title: "Node up",

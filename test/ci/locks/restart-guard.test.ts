@@ -8,8 +8,8 @@ import { acquireWithout, lockOnce, PATIENT, untilVoting } from "../../support/en
 const LOCK = "lock:payroll";
 const SLOW = { timeout: 15_000 };
 
-/** The client `first` holds a lock on a bare quorum, and the first node then loses its data. */
-async function loseLock(nodes: number, loss: string, settings = {}) {
+/** The client `first` holds a lock on a bare quorum. */
+async function holdLock(nodes: number, settings = {}) {
   const world = await AlertWorld.start(nodes);
   const { servers } = world;
   const { call, cluster } = await world.startConsole("a", settings);
@@ -28,11 +28,43 @@ async function loseLock(nodes: number, loss: string, settings = {}) {
   await lockOnce(second);
   const lock = await acquireWithout(first, LOCK, 60_000, servers.slice((nodes + 1) / 2));
   await expect.poll(() => readHolds(), SLOW).toMatchObject([{ client: { name: "first" } }]);
-  await (loss === "restart" ? servers[0]?.restart() : world.redis.flushall());
-  await untilVoting(second);
   const listDoubleHolders = () => cluster.incidents.list().filter(({ kind }) => kind === "double_holder");
-  return { world, lock, connect, second, readHolds, listDoubleHolders };
+  return { world, cluster, call, lock, connect, first, second, readHolds, listDoubleHolders };
 }
+
+/** The first node then loses its data, and nobody reclaims the lock. */
+async function loseLock(nodes: number, loss: string, settings = {}) {
+  const held = await holdLock(nodes, settings);
+  if (loss === "restart") held.lock.detach();
+  await (loss === "restart" ? held.world.servers[0]?.restart() : held.world.redis.flushall());
+  await untilVoting(held.second);
+  return held;
+}
+
+test.for([
+  { nodes: 1, traces: "false", isLate: false },
+  { nodes: 1, traces: "true", isLate: false },
+  { nodes: 1, traces: "true", isLate: true },
+  { nodes: 3, traces: "false", isLate: true },
+  { nodes: 3, traces: "true", isLate: false },
+])(
+  "a reclaimed key continues its hold: $nodes nodes, traces $traces, late $isLate",
+  async ({ nodes, traces, isLate }) => {
+    const { world, cluster, call, lock, readHolds } = await holdLock(nodes, { REDLOCK_IDENTIFY_HOLDERS: traces });
+    const [{ startedAt } = { startedAt: 0 }] = await readHolds();
+    await world.servers[0]?.restart();
+    // The console then reads the empty node first.
+    if (isLate) await world.redis.client("PAUSE", 1500, "WRITE");
+    await expect.poll(() => world.redis.get(LOCK), SLOW).toBe(lock.token);
+    await sleep(5000);
+
+    expect(await readHolds()).toMatchObject([{ startedAt, end: null, renewals: 0 }]);
+    expect(cluster.incidents.list()).toEqual([]);
+    expect(await call("GET /locks/{id}", { params: { id: LOCK } })).toMatchObject({ votes: (nodes + 1) / 2 });
+    expect((await call("GET /causes", {})).causes).toEqual([]);
+    expect(world.messages).toEqual([]);
+  },
+);
 
 test.for([
   { nodes: 1, loss: "restart", traces: "false" },
@@ -45,7 +77,7 @@ test.for([
     REDLOCK_IDENTIFY_HOLDERS: traces,
   });
   await expect(second.acquire([LOCK], 60_000, { retryCount: 40, retryDelay: 100 })).rejects.toThrow();
-  await lock.release();
+  if (loss === "flush") await lock.release();
   // The console decides what an ended hold was within 3.5 seconds.
   await sleep(4500);
 
@@ -72,7 +104,7 @@ test("another library is a second holder", async () => {
 test.for([
   { nodes: 1, ttlMs: 1000 },
   { nodes: 3, ttlMs: 60_000 },
-])("short holds count during a quarantine: $nodes nodes", async ({ nodes, ttlMs }) => {
+])("short holds count after a loss: $nodes nodes", async ({ nodes, ttlMs }) => {
   const { second, readHolds } = await loseLock(nodes, "restart");
   await (await second.acquire(["warm-up"], ttlMs, { retryCount: 100, retryDelay: 100 })).release();
   await sleep(1000);
@@ -84,4 +116,21 @@ test.for([
   }
   await sleep(4500);
   expect(await readHolds("lock:export")).toHaveLength(3);
+});
+
+test("two clients that loop on tryAcquire during a wait leave no hold", async () => {
+  const { world, lock, first, second, readHolds } = await holdLock(1, { REDLOCK_IDENTIFY_HOLDERS: "true" });
+  await lock.release();
+  await sleep(1000);
+  await world.servers[0]?.restart();
+  await Promise.all([untilVoting(first), untilVoting(second)]);
+  const loop = async (client: Redlock) => {
+    for (let count = 0; count < 100; count += 1) {
+      expect(await client.tryAcquire([LOCK], 60_000)).toMatchObject({ refusal: "quorum_unreachable" });
+      await sleep(30);
+    }
+  };
+  await Promise.all([loop(first), loop(second)]);
+  await sleep(4500);
+  expect(await readHolds()).toMatchObject([{ client: { name: "first" }, end: "released" }]);
 });
