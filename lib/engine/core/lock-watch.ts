@@ -45,6 +45,8 @@ interface Watched {
   readonly holding: Holding;
   /** By node. */
   readonly keys: KeyState[];
+  /** A check has found a restart. Missing keys are healed once a quorum has confirmed the lock. */
+  needsHeal?: boolean;
 }
 
 /** One node's part in the watch. */
@@ -107,7 +109,6 @@ export class LockWatch {
   async #checkNodes(engine: Engine, choose: (node: NodeWatch) => Turn): Promise<void> {
     const round: Round = {
       checked: new Set(),
-      restarted: new Set(),
       startedAt: engine.clock.now(),
       serial: nextSerial(),
     };
@@ -142,7 +143,7 @@ export class LockWatch {
       if (!isKeyAnswer(answer) || before === undefined) isComplete = false;
       else if (!hasRestarted(lock.holding, before.marker, answer.marker)) record(lock, index, answer, checkedAt);
       else {
-        round.restarted.add(lock);
+        lock.needsHeal = true;
         if (before.answer.kind !== "extended") lock.keys[index] = { answer, marker: answer.marker, checkedAt };
         else {
           const reclaimUntil = Math.max(answer.marker?.restartedAt ?? 0, checkedAt) + GRACE_PERIOD_MS;
@@ -200,8 +201,6 @@ interface Round {
   readonly startedAt: number;
   readonly serial: number;
   readonly checked: Set<Watched>;
-  /** The locks for which this round has found a restart. */
-  readonly restarted: Set<Watched>;
 }
 
 function listHeld(engine: Engine): readonly Holding[] {
@@ -240,7 +239,7 @@ function record({ keys }: Watched, index: number, answer: KeyAnswer, checkedAt: 
 }
 
 /** Ends each lock of the round that fewer than a quorum last confirmed, and heals the others after a restart. */
-function judge({ checked, restarted, startedAt }: Round): void {
+function judge({ checked, startedAt }: Round): void {
   for (const lock of checked) {
     const { holding, keys } = lock;
     const { clock, nodes, quorum } = holding.engine;
@@ -255,7 +254,8 @@ function judge({ checked, restarted, startedAt }: Round): void {
     const fresh = confirmed.filter(({ checkedAt = Number.NEGATIVE_INFINITY }) => checkedAt >= startedAt);
     if (fresh.length < quorum) continue;
     holding.confirmedAt = Math.max(holding.confirmedAt, startedAt);
-    if (!restarted.delete(lock)) continue;
+    if (!lock.needsHeal) continue;
+    lock.needsHeal = false;
     const plan = { isCancelled: () => holding.cancellation.isCancelled, remainingMs: () => holding.remaining() };
     for (const [index, node] of nodes.entries()) {
       if (keys[index]?.answer.kind === "missing" && !keys[index].isDeleted) void healOne(node, holding, plan);
