@@ -144,7 +144,7 @@ export class LockWatch {
       else if (!hasRestarted(lock.holding, before.marker, answer.marker)) record(lock, index, answer, checkedAt);
       else {
         lock.needsHeal = true;
-        if (before.answer.kind !== "extended") lock.keys[index] = { answer, marker: answer.marker, checkedAt };
+        if (before.answer.kind !== "extended") record(lock, index, answer, checkedAt);
         else {
           const reclaimUntil = Math.max(answer.marker?.restartedAt ?? 0, checkedAt) + GRACE_PERIOD_MS;
           if (answer.kind !== "extended") lock.keys[index] = { reclaimUntil, ...before };
@@ -230,7 +230,7 @@ function hasRestarted({ startedAt }: Holding, before: Marker | undefined, now: M
   return before === undefined ? now.restartedAt > startedAt : before.run !== now.run;
 }
 
-/** Stores an answer from the same run of the server as the one before. */
+/** Stores an answer that needs no reclaim. A deletion is remembered until the key is back, also across a restart. */
 function record({ keys }: Watched, index: number, answer: KeyAnswer, checkedAt: number): void {
   const before = keys[index];
   const isReplaced = answer.kind === "refused" || before?.marker?.id === answer.marker?.id;
