@@ -231,10 +231,13 @@ function hasRestarted({ startedAt }: Holding, before: Marker | undefined, now: M
 }
 
 /** Stores an answer that needs no reclaim. A deletion is remembered until the key is back, also across a restart. */
-function record({ keys }: Watched, index: number, answer: KeyAnswer, checkedAt: number): void {
+function record({ holding, keys }: Watched, index: number, answer: KeyAnswer, checkedAt: number): void {
   const before = keys[index];
+  // A key that was only handed to the waiter of a fair lock expires soon.
+  const mayBeHandedOver = holding.queue !== undefined && holding.votes[index]?.kind !== "granted";
   const isReplaced = answer.kind === "refused" || before?.marker?.id === answer.marker?.id;
-  const wasDeleted = before?.isDeleted === true || (before?.answer.kind === "extended" && isReplaced);
+  const wasDeleted =
+    before?.isDeleted === true || (before?.answer.kind === "extended" && isReplaced && !mayBeHandedOver);
   keys[index] = { answer, marker: answer.marker, checkedAt, isDeleted: answer.kind !== "extended" && wasDeleted };
 }
 
@@ -254,6 +257,8 @@ function judge({ checked, startedAt }: Round): void {
     const fresh = confirmed.filter(({ checkedAt = Number.NEGATIVE_INFINITY }) => checkedAt >= startedAt);
     if (fresh.length < quorum) continue;
     holding.confirmedAt = Math.max(holding.confirmedAt, startedAt);
+    // A key that missed an extension expires, which looks like a deletion. The quorum shows that nobody ended the lock.
+    if (holding.extensions > 0) for (const [index, key] of keys.entries()) keys[index] = { ...key, isDeleted: false };
     if (!lock.needsHeal) continue;
     lock.needsHeal = false;
     const plan = { isCancelled: () => holding.cancellation.isCancelled, remainingMs: () => holding.remaining() };
