@@ -98,7 +98,7 @@ export class GuardedNode implements LockNode, AutoGuard {
       const [now, { info }, seen] = [store.now(), this.#server, this.#seen];
       const marker = checkMarker(store, info, {
         serial: request.serial ?? nextSerial(),
-        isYoung: now - info.startedAt < RECENT_LOSS_MS && this.#settledRun !== info.run,
+        isYoung: (info.wasReplica || now - info.startedAt < RECENT_LOSS_MS) && this.#settledRun !== info.run,
         replacedAt: seen === null || seen.run === info.run ? NEVER : Math.max(info.startedAt, seen.at),
       });
       const vote = execute(marker, marker.restartedAt + GRACE_PERIOD_MS - now);

@@ -12,6 +12,7 @@ export interface ServerInfo {
   readonly run: string;
   readonly startedAt: number;
   readonly evicted: number;
+  readonly wasReplica?: boolean;
 }
 
 /** Its times are on the server's clock. */
@@ -20,7 +21,7 @@ export type StoredMarker = Marker & Pick<ServerInfo, "evicted">;
 /** What a request says about the server. */
 interface Claims {
   readonly serial: number;
-  /** It has just started, as far as the process knows. */
+  /** It has just started or was a replica, and the process has known no marker there. */
   readonly isYoung: boolean;
   /** When an earlier server that the process saw there ended; `NEVER` without one. */
   readonly replacedAt: number;

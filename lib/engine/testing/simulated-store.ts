@@ -122,8 +122,8 @@ export class SimulatedStore {
   }
 
   extend({ resources, token, ttlMs, replaces = [] }: ExtendRequest, graceMs = 0): ExtendVote {
-    if (graceMs > 0 && replaces.length > 0) return inGracePeriod(graceMs);
     const reason = this.#quarantine() ?? this.#otherThan([token, ...replaces], resources);
+    if (graceMs > 0 && replaces.length > 0 && reason?.kind !== "refused") return inGracePeriod(graceMs);
     if (reason !== null) return reason;
     for (const resource of resources) this.#lengthen(resource, token, ttlMs);
     return { kind: "extended" };
