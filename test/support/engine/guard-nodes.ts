@@ -1,66 +1,73 @@
-// Simulated nodes in the guard mode auto: what `lua/includes/auto-guard.lua` and `NodeAutoGuard` do, and a record of
-// what really happened.
+// The test double's nodes in the guard mode auto, with every kind of loss and a record of what really happened.
 
-import {
-  type AcquireRequest,
-  type Admission,
-  asFingerprint,
-  type Clock,
-  type LockNode,
-  type MarkedVote,
-  type Marker,
-  nodeId,
-} from "@/lib/engine/core";
-import { type SimulatedNode, SimulatedServer, type VirtualClock } from "@/lib/engine/testing";
+import { asFingerprint, type Clock, type Marker, nodeId } from "@/lib/engine/core";
+import { type SimulatedKey, SimulatedServer, type VirtualClock } from "@/lib/engine/testing";
+import { GuardedNode, type GuardedRequest } from "@/lib/engine/testing/simulated-guard";
+import { NEVER, type StoredMarker, shiftTimes } from "@/lib/engine/testing/simulated-marker";
 
 export const RESOURCE = "r";
-const NEVER = Number.NEGATIVE_INFINITY;
 
-/** Its times are true times. A client gets them as ages on the server's clock. */
-export interface StoredMarker extends Marker {
-  readonly runId: number;
-  readonly evicted: number;
-  readonly admittedAt: number;
+/** A failover is a stale start of a server that has long been running. */
+export const RESTARTS = ["empty", "stale", "failover", "kept"] as const;
+export type Restart = (typeof RESTARTS)[number];
+
+export interface Period {
+  readonly from: number;
+  until: number;
 }
 
-interface Data {
-  marker: StoredMarker | null;
-  /** Highest fence; null without counters. One counter for all resources is enough here. */
-  high: number | null;
+/** A fault that may have taken keys from a server. `new` is its first start. */
+export interface Loss {
+  readonly kind: Restart | "flush" | "evict" | "delete" | "new";
+  readonly at: number;
+  /** The token in `RESOURCE` before and after it. */
+  readonly before: string | null;
+  readonly after: string | null;
+  /** When the next request read the marker. */
+  noticedAt: number;
+  /** Whether that request found none. */
+  wasMarkerMissing: boolean;
+  /** Whether that request began a grace period. */
+  startsGrace: boolean;
 }
 
-/** A vote as the server executed it. */
+/** A request as the server executed it. */
 export interface TrueVote {
   readonly server: GuardedServer;
-  readonly vote: MarkedVote;
-  readonly marker: StoredMarker;
+  readonly verb: string;
+  readonly request: GuardedRequest;
+  readonly kind: string;
+  /** With true times. */
+  readonly marker: Marker;
+  readonly sentAt: number;
   readonly at: number;
-  /** The node had another key when it was first asked. */
-  readonly isPassing?: boolean;
+  /** When its process read the reply. */
+  readAt: number;
+  /** The token in the request's resource before and after it. */
+  readonly before: string | null;
+  readonly after: string | null;
 }
 
 export class GuardedServer {
   readonly server: SimulatedServer;
-  data: Data = { marker: null, high: null };
-  runId = 0;
-  startedAt = NEVER;
-  /** When a fault deleted each token's key. */
-  readonly lostTokens = new Map<string, number>();
-  /** From each loss of data until the counters count again. */
-  readonly uninformed: { from: number; until: number }[] = [];
-  readonly silences: { from: number; until: number }[] = [];
-  readonly onStart: (() => void)[] = [];
-  readonly rate: number;
+  readonly losses: Loss[] = [];
+  /** Each reclaim that wrote a key. */
+  readonly reclaims: TrueVote[] = [];
+  /** While it was down or hung. */
+  readonly outages: Period[] = [];
+  /** While the connection of any process was cut or slow. */
+  readonly cuts: Period[] = [];
+  /** From each loss of data until the fence counters count again. */
+  readonly uninformed: Period[] = [];
   readonly #clock: VirtualClock;
-  #evicted = 0;
-  #markers = 0;
-  #snapshot = { data: { ...this.data }, key: null as ReturnType<SimulatedServer["store"]["get"]> };
+  #isMarkerMissing = true;
+  #snapshot: { marker: StoredMarker | null; key: SimulatedKey | null; fence: number | null } | null = null;
 
-  constructor(name: string, clock: VirtualClock, rate: number) {
-    this.server = new SimulatedServer({ id: nodeId(name), clock, fingerprint: asFingerprint, clockRate: rate });
+  constructor(name: string, clock: VirtualClock, clockRate = 1, isYoung = false) {
+    this.server = new SimulatedServer({ id: nodeId(name), clock, fingerprint: asFingerprint, clockRate });
     this.#clock = clock;
-    this.rate = rate;
-    this.uninformed.push({ from: NEVER, until: Number.POSITIVE_INFINITY });
+    if (isYoung) this.server.info = { ...this.server.info, startedAt: this.server.now() };
+    this.#lose("new", () => {});
   }
 
   get token(): string | null {
@@ -68,204 +75,116 @@ export class GuardedServer {
   }
 
   save(): void {
-    this.#snapshot = { data: { ...this.data }, key: this.server.store.get(RESOURCE) };
+    const { store } = this.server;
+    const reading = store.readFence();
+    this.#snapshot = {
+      marker: store.marker,
+      key: store.get(RESOURCE),
+      fence: "fence" in reading ? reading.fence : null,
+    };
   }
 
   flush(): void {
-    this.#lose();
-    this.server.store.clear();
-    this.data = { marker: null, high: null };
+    this.#lose("flush", () => this.server.store.clear());
   }
 
-  evict(takesMarker: boolean): void {
-    this.#lose();
-    this.server.store.delete(RESOURCE);
-    this.#evicted += 1;
-    if (takesMarker) this.data.marker = null;
+  delete(): void {
+    this.#lose("delete", () => this.server.store.delete(RESOURCE));
   }
 
-  /** A failover is a stale start of a server that has long been running. */
-  start(kind: "empty" | "stale" | "failover" | "kept"): void {
-    if (this.server.state !== "down") return;
-    if (kind === "kept") this.save();
-    this.flush();
-    const { data, key } = this.#snapshot;
-    if (kind !== "empty") this.data = { ...data };
-    const { store } = this.server;
-    if (kind !== "empty" && key?.value) store.set(RESOURCE, key.value, (key.expiresAt ?? 0) - store.now());
-    this.runId += 1;
-    this.#evicted = 0;
-    this.startedAt = kind === "failover" ? NEVER : this.#clock.now();
+  evict(takes: "other keys" | "the key" | "the marker too"): void {
+    const { store, info } = this.server;
+    this.#lose("evict", () => {
+      this.server.info = { ...info, evicted: info.evicted + 1 };
+      if (takes !== "other keys") store.delete(RESOURCE);
+      if (takes === "the marker too") store.marker = null;
+    });
+  }
+
+  start(kind: Restart): void {
+    const { store, info } = this.server;
+    this.#lose(kind, () => {
+      const startedAt = kind === "failover" ? NEVER : store.now();
+      this.server.info = { run: `${Number(info.run) + 1}`, startedAt, evicted: 0, wasReplica: kind === "failover" };
+      if (kind === "kept") return;
+      store.clear();
+      if (kind === "empty" || this.#snapshot === null) return;
+      const { marker, key, fence } = this.#snapshot;
+      if (key?.value) store.set(RESOURCE, key.value, (key.expiresAt ?? 0) - store.now());
+      if (fence !== null) store.restoreFence({ fence });
+      store.marker = marker;
+    });
     this.server.start();
-    for (const callback of this.onStart) callback();
   }
 
-  /** What every vote does first. @param replaced the run ID that the client saw earlier, and when that server ended */
-  check(ttlMs: number, replaced: { readonly runId: number; readonly at: number }): StoredMarker {
+  /** To be called for each request that has read the marker. */
+  noteMarker({ hasFences, restartedAt }: Marker): void {
     const now = this.#clock.now();
-    const stored = this.data.marker;
-    const { runId } = this;
-    const times = { lostAt: NEVER, restartedAt: NEVER, emptiedAt: NEVER, admittedAt: Number.POSITIVE_INFINITY };
-    let marker = stored ?? {
-      ...times,
-      id: "",
-      cause: "",
-      runId,
-      evicted: 0,
-      longestTtlMs: 60_000,
-      hasFences: false,
-      admission: null,
-    };
-    const lose = (cause: string, more: Partial<StoredMarker>): void => {
-      this.#markers += 1;
-      const id = `${this.server.id}-${this.#markers}`;
-      marker = {
-        ...marker,
-        ...more,
-        id,
-        cause,
-        runId,
-        evicted: this.#evicted,
-        admission: null,
-        admittedAt: times.admittedAt,
-      };
-    };
-    const found = { lostAt: now, hasFences: false };
-    if (stored === null) lose("missing", found);
-    else if (stored.runId !== runId) lose("restarted", { ...found, restartedAt: now });
-    else if (stored.evicted !== this.#evicted) lose("evicted", found);
-    if (marker.cause === "missing" && replaced.runId !== runId) {
-      lose("emptied", { restartedAt: marker.lostAt, emptiedAt: Math.min(replaced.at, marker.lostAt) });
+    for (const loss of this.losses) {
+      if (loss.noticedAt <= now) continue;
+      loss.noticedAt = now;
+      loss.wasMarkerMissing = this.#isMarkerMissing;
+      loss.startsGrace = restartedAt === this.server.now();
     }
-    this.data.marker = { ...marker, longestTtlMs: Math.max(marker.longestTtlMs, ttlMs) };
-    return this.data.marker;
+    if (hasFences) for (const period of this.uninformed) period.until = Math.min(period.until, now);
   }
 
-  acquire(request: AcquireRequest): MarkedVote {
-    const { resources, token, ttlMs, queue, proposal } = request;
-    const { store } = this.server;
-    const isFree = store.get(resources[0] ?? "") === null;
-    if (proposal && isFree && this.data.high === null)
-      return { kind: "error", reason: "no counters", lacksFence: true };
-    const vote = store.acquire({ resources, token, ttlMs, queue, isCancelled: () => false });
-    if (proposal === undefined || vote.kind !== "granted") return vote;
-    this.data.high = Math.max(proposal.fence, (this.data.high ?? 0) + 1);
-    return { kind: "granted", fence: this.data.high };
-  }
-
-  admit(id: string, admission: Admission): void {
-    const { marker } = this.data;
-    if (marker?.id !== id || (marker.admission?.membership ?? 0) >= admission.membership) return;
-    this.data.marker = { ...marker, admission, admittedAt: this.#clock.now() };
-  }
-
-  restoreFence(fence: number, markerId: string | undefined): void {
-    this.data.high = Math.max(fence, this.data.high ?? 0);
-    const { marker } = this.data;
-    if (marker === null || marker.id !== markerId) return;
-    this.data.marker = { ...marker, hasFences: true };
-    for (const period of this.uninformed) period.until = Math.min(period.until, this.#clock.now());
-  }
-
-  #lose(): void {
-    const now = this.#clock.now();
-    if (this.token !== null && !this.lostTokens.has(this.token)) this.lostTokens.set(this.token, now);
-    this.uninformed.push({ from: now, until: Number.POSITIVE_INFINITY });
+  #lose(kind: Loss["kind"], change: () => void): void {
+    const [at, before, never] = [this.#clock.now(), this.token, Number.POSITIVE_INFINITY];
+    change();
+    this.#isMarkerMissing = this.server.store.marker === null;
+    this.losses.push({
+      kind,
+      at,
+      before,
+      after: this.token,
+      noticedAt: never,
+      wasMarkerMissing: false,
+      startsGrace: false,
+    });
+    if (kind !== "delete") this.uninformed.push({ from: at, until: never });
   }
 }
 
-interface LinkOptions {
-  readonly clock: Clock;
-  /** How long the process takes to find a restart. */
-  readonly noticeMs: number;
-  onVote(request: AcquireRequest, vote: TrueVote): void;
-}
+/** One process's connection to a server. As on a real one, a request that arrives after its deadline does nothing. */
+export class RecordingNode extends GuardedNode {
+  readonly target: GuardedServer;
+  /** While it was cut or slow. */
+  readonly troubles: Period[] = [];
+  onRequest: (verb: string, request: GuardedRequest) => void = () => {};
+  onVote: (vote: TrueVote) => void = () => {};
 
-/** One process's connection to a server. */
-export function linkTo(
-  target: GuardedServer,
-  { clock, noticeMs, onVote }: LinkOptions,
-): LockNode & { link: SimulatedNode } {
-  const link = target.server.connect({ clientClock: clock });
-  const listeners = new Set<() => void>();
-  let seen = { runId: target.runId, at: clock.now() };
-  let longestTtlMs = 0;
+  constructor(target: GuardedServer, clientClock: Clock) {
+    super(target.server, target.server.connect({ clientClock }));
+    this.target = target;
+  }
 
-  async function vote<Vote extends { readonly kind: string }>(
-    request: {
-      readonly ttlMs?: number;
-      readonly knownTtlMs?: number;
-      isCancelled?(): boolean;
-      timeLeftMs?(): number | null;
-    },
-    run: (marker: StoredMarker) => Vote,
+  protected override async ask<Vote extends { readonly kind: string }>(
+    verb: Parameters<GuardedNode["ask"]>[0],
+    request: GuardedRequest,
+    execute: (marker: Marker, graceMs: number) => Vote,
   ) {
-    const notAfter = clock.now() + (request.timeLeftMs?.() ?? 50);
-    const reply = await link.send(() => {
-      if (clock.now() > notAfter) return { kind: "error", reason: "stale" } as const;
-      const marker = target.check(Math.max(request.ttlMs ?? 0, request.knownTtlMs ?? 0), {
-        runId: seen.runId,
-        at: Math.max(target.startedAt, seen.at),
-      });
-      return { kind: "done", result: run(marker), marker, at: clock.now() } as const;
-    }, request);
-    if (reply.kind !== "done") return reply;
-    const { result, marker, at } = reply;
-    seen = { runId: marker.runId, at };
-    longestTtlMs = marker.longestTtlMs;
-    const local = (time: number) => clock.now() - (at - time) * target.rate;
-    const times = {
-      lostAt: local(marker.lostAt),
-      restartedAt: local(marker.restartedAt),
-      emptiedAt: local(marker.emptiedAt),
-    };
-    return { ...result, marker: { ...marker, ...times } };
+    this.onRequest(verb, request);
+    const { link, target } = this;
+    const { store } = target.server;
+    const sentAt = link.now();
+    const checkMs = request.reclaim === undefined ? Number.POSITIVE_INFINITY : 1000;
+    const notAfter = sentAt + (verb === "check" ? checkMs : (request.timeLeftMs?.() ?? 50));
+    const read = () => store.get(request.resources?.[0] ?? "")?.value ?? null;
+    const executed: TrueVote[] = [];
+    const reply = await super.ask(verb, request, (stored, graceMs) => {
+      const [at, before] = [link.now(), read()];
+      const vote = at > notAfter ? ({ kind: "timeout" } as const) : execute(stored, graceMs);
+      target.noteMarker(store.marker ?? stored);
+      if (vote.kind === "timeout") return vote as Vote;
+      const marker = shiftTimes(stored, at - store.now());
+      const times = { sentAt, at, readAt: Number.POSITIVE_INFINITY };
+      executed.push({ server: target, verb, request, kind: vote.kind, marker, before, after: read(), ...times });
+      if (request.reclaim !== undefined && read() !== before) target.reclaims.push(...executed);
+      this.onVote(executed[0] as TrueVote);
+      return vote;
+    });
+    if ("marker" in reply) for (const vote of executed) vote.readAt = link.now();
+    return reply.kind === "timeout" ? ({ kind: "timeout" } as const) : reply;
   }
-
-  target.onStart.push(() =>
-    clock.schedule(noticeMs, () => {
-      if (longestTtlMs > 0) void vote({}, () => ({ kind: "checked" }));
-      for (const listener of [...listeners]) listener();
-    }),
-  );
-  const { store } = target.server;
-  return {
-    link,
-    id: link.id,
-    handOver: link.handOver,
-    autoGuard: {
-      get longestTtlMs() {
-        return longestTtlMs;
-      },
-      admit: (id, admission) => void link.send(() => target.admit(id, admission)),
-      onRestart(listener) {
-        listeners.add(listener);
-        return () => listeners.delete(listener);
-      },
-    },
-    acquire: (request) =>
-      vote(request, (marker) => {
-        const result = target.acquire(request);
-        onVote(request, { server: target, vote: result, marker, at: clock.now() });
-        return result;
-      }),
-    extend: (request) => vote(request, () => store.extend(request)),
-    heal: (request) => vote(request, () => store.heal(request)),
-    release: (request) => link.release(request),
-    raiseFence: ({ token, fence, isCancelled }) =>
-      link.send(
-        () => {
-          if (target.token !== token || target.data.high === null) return { kind: "missing", resource: RESOURCE };
-          target.data.high = Math.max(target.data.high, fence);
-          return { kind: "raised" };
-        },
-        { isCancelled },
-      ),
-    readFence: () => vote({}, () => ({ kind: "high_water", fence: target.data.high }) as const),
-    restoreFence: (request) =>
-      vote(request, () => {
-        target.restoreFence(request.fence, request.markerId);
-        return { kind: "restored" } as const;
-      }),
-  };
 }

@@ -8,58 +8,87 @@ export interface GuardMutant {
   readonly seed: number;
 }
 
-const grant = (old: string, replacement: string): Edit => ["engine/core/grant.ts", old, replacement];
-const fencing = (old: string, replacement: string): Edit => ["engine/core/fencing.ts", old, replacement];
+function mutantsOf(file: string, rows: readonly [name: string, old: string, mutated: string, seed: number][]) {
+  return rows.map(
+    ([name, old, mutated, seed]): GuardMutant => ({ name, edit: [`engine/${file}`, old, mutated], seed }),
+  );
+}
 
 export const GUARD_MUTANTS: readonly GuardMutant[] = [
-  { name: "no quarantine", edit: grant("marker.lostAt + quarantineMs <= startedAt &&", ""), seed: 1 },
-  {
-    name: "a quarantine ignores the TTLs in the replies",
-    edit: grant("return quarantineFor(longestMs);", "return quarantineFor(Math.max(GUARDED_TTL_MS, ttlMs));"),
-    seed: 1042,
-  },
-  { name: "a quarantine never ends", edit: grant("marker.lostAt + quarantineMs <= startedAt", "false"), seed: 36 },
-  { name: "not every node is heard", edit: grant('if (pending > 0) return "open";', ""), seed: 4 },
-  { name: "a key on another node is ignored", edit: grant("lasting.some(", "[].some("), seed: 17 },
-  {
-    name: "a key that is still there counts as passing",
-    edit: ["engine/core/contest.ts", "second.holder !== first.holder", "true"],
-    seed: 4,
-  },
-  { name: "no wait for the call's TTL", edit: grant("lostAt + ownMs <= request.startedAt", "true"), seed: 1 },
-  {
-    name: "the call's TTL does not end the wait",
-    edit: grant("lostAt + ownMs <= request.startedAt", "false"),
-    seed: 1,
-  },
-  { name: "a silent node counts as granting", edit: grant("faults === 0 &&", ""), seed: 1 },
-  { name: "no grant by every node", edit: grant("faults === 0 &&", "false &&"), seed: 1 },
-  { name: "an emptied quorum grants", edit: grant("&& !isQuorumEmptied(votes, request)", ""), seed: 19 },
-  { name: "no first use", edit: grant("answers >= quorum && ids.length > 0", "false"), seed: 4 },
-  { name: "a first use of admitted nodes", edit: grant("|| isAdmitted ||", "||"), seed: 17 },
-  { name: "a first use after any loss", edit: grant('marker?.cause !== "missing"', "!marker"), seed: 1 },
-  { name: "admitted nodes do not count", edit: grant("largest = admission.ids;", "continue;"), seed: 2 },
-  {
-    name: "an admission covers other markers",
-    edit: grant("({ id }) => admission.ids.includes(id)", "(marker) => marker.admission !== null"),
-    seed: 52,
-  },
-  {
-    name: "a node that missed the first use is not heard",
-    edit: grant("&& admitted.length >= membership", ""),
-    seed: 100,
-  },
-  { name: "holders get no time to notice", edit: grant("HOLDER_NOTICE_MS = 2000", "HOLDER_NOTICE_MS = 0"), seed: 53 },
-  {
-    name: "the wait for holders ends the call",
-    edit: ["engine/core/acquire.ts", 'if (poll.grant === "early") return', "if (false) return"],
-    seed: 25,
-  },
-  {
-    name: "a holder does not check its locks",
-    edit: ["engine/core/restart-watch.ts", "void confirmLock(holding, nodeIndex)", "void 0"],
-    seed: 15,
-  },
-  { name: "old fence counters count", edit: grant("(marker.hasFences || !isFenced)", "true"), seed: 29 },
-  { name: "a recovery does not need informed nodes", edit: fencing("isCertain && marker", "marker"), seed: 184 },
+  ...mutantsOf("core/grant.ts", [
+    ["no loss is recent", "Math.max(RECENT_LOSS_MS, ttlMs) <= startedAt", "0 <= startedAt", 1],
+    ["a long TTL does not keep a loss recent", "Math.max(RECENT_LOSS_MS, ttlMs) <=", "RECENT_LOSS_MS <=", 1],
+    ["a loss stays recent", "Math.max(RECENT_LOSS_MS, ttlMs) <= startedAt", "1e9 <= startedAt", 1],
+    ["an eviction is no loss", "Math.max(restartedAt, flushedAt, evictedAt)", "Math.max(restartedAt, flushedAt)", 1],
+    ["not every node is heard", 'if (pending > 0) return "open";', "", 1],
+    ["a key on another node is ignored", "refusers.every((id) => id === marker?.id)", "true", 1],
+    ["no refusal is an ordinary one", "[vote.marker?.id]", '["other"]', 1],
+    ["a first use needs no shared ID", "|| marker.id !== id ||", "||", 1],
+    [
+      "a first use does not wait for an unknown node",
+      "request.lastMarker?.(index)",
+      "votes.map(markerOf).find(Boolean)",
+      1,
+    ],
+    ["an emptied quorum grants", "isQuorumEmptied ? marker", "false ? marker", 1],
+    ["one emptied node makes a quorum wait", "longMs > startedAt) >= quorum", "longMs > startedAt) >= 1", 1],
+    ["a silent node causes no wait", "votes.some(isSilence) && !isQuorumNew", "false", 1],
+    ["nodes wait although all answered", "votes.some(isSilence) && !isQuorumNew", "!isQuorumNew", 1],
+    ["new nodes wait for a silent one", " && !isQuorumNew", "", 1],
+    ["a flush causes no wait", "Math.max(marker.restartedAt, marker.flushedAt)", "marker.restartedAt", 1],
+    ["an eviction causes a wait", "Math.max(marker.restartedAt, marker.flushedAt)", "findLossTime(marker)", 1],
+    ["a wait lasts the whole TTL", "GRACE_PERIOD_MS), WAIT_MS_MAX)", "GRACE_PERIOD_MS))", 1],
+    ["a short TTL waits as a long one", "Math.max(ttlMs, GRACE_PERIOD_MS), ", "", 1],
+    ["old fence counters count", "(marker.hasFences || !isFenced)", "true", 1],
+  ]),
+  ...mutantsOf("core/lock-watch.ts", [
+    ["a holder does not check its keys", "count % 2 === 0 ?", "false ?", 1],
+    ["a holder does not check after a reconnect", "void this.check(engine, listHeld(engine))", "{}", 1],
+    ["a holder never stops", "confirmed.length < quorum", "false", 1],
+    [
+      "a silent node loses its last answer",
+      "confirmed.length < quorum",
+      "confirmed.filter(({ checkedAt = 0 }) => checkedAt >= startedAt).length < quorum",
+      1,
+    ],
+    ["a holder does not reclaim", "{ ttlMs, mayWrite,", "{ ttlMs, mayWrite: false,", 1],
+    ["an ended lock is reclaimed", "reclaims.filter(({ holding }) => holding.remaining() > 0)", "reclaims", 1],
+    ["a lock is reclaimed after a pause", "holding.confirmedAt >= this.#resumedAt &&", "", 1],
+    ["a pause forbids reclaims for good", "holding.confirmedAt = Math.max(holding.confirmedAt, startedAt);", "", 1],
+    ["a deleted lock is reclaimed", "&& !keys.some(({ isDeleted }) => isDeleted)", "", 1],
+    [
+      "a restart erases a deletion",
+      '!== "extended") record(lock, index, answer, checkedAt)',
+      '!== "extended") lock.keys[index] = { answer, marker: answer.marker }',
+      1,
+    ],
+    ["a reclaim does not restore the TTL", "{ ttlMs, mayWrite,", "{ ttlMs: 500, mayWrite,", 1],
+    ["a reclaim does not raise the fence", "mayWrite, fence,", "mayWrite, fence: null,", 1],
+    ["a reclaim leaves the token that was taken over", "fence, replaced } }", "fence, replaced: [] } }", 1],
+    ["no heal after a restart", "lock.needsHeal = true;", "", 1],
+  ]),
+  ...mutantsOf("core/extension.ts", [
+    ["an extension does not reclaim", "mayReclaim && poll.mayHaveMetRestart", "false", 1],
+    ["a takeover ignores a key on another node", "this.replaces === undefined ?", "true ?", 1],
+  ]),
+  ...mutantsOf("core/contest.ts", [
+    [
+      "any second answer ends a refusal",
+      'vote.kind === "granted" && latest[nodeIndex]?.kind === "refused") latest[nodeIndex] = vote',
+      'latest[nodeIndex]?.kind === "refused") latest[nodeIndex] = { ...vote, kind: "granted" }',
+      1,
+    ],
+  ]),
+  ...mutantsOf("core/repeats.ts", [["a call does not sit out the grace period", "at > sitOutUntil ||", "true ||", 1]]),
+  ...mutantsOf("core/fencing.ts", [["a recovery does not need informed nodes", "isCertain && marker", "marker", 1]]),
+  ...mutantsOf("testing/simulated-store.ts", [
+    ["a node grants in its grace period", "graceMs > 0 && obstacle === null", "false", 1],
+    ["a lock is taken over in the grace period", "graceMs > 0 && replaces.length > 0", "false", 1],
+    [
+      "a reclaim yields to a fair queue",
+      "return this.queues.isHandedOver(",
+      "return false && this.queues.isHandedOver(",
+      1,
+    ],
+  ]),
 ];

@@ -53,9 +53,10 @@ export async function simulate({
       throw new RangeError(`--${name} must be a positive integer, got ${value}`);
   }
   if (isGuard) {
-    const { violations, grants, excepted } = await playGuardWorlds(seed, schedules);
-    const summary = `violations ${violations.length}, excepted overlaps ${excepted}, grants ${grants}, schedules ${schedules}, seed ${seed}`;
-    process.stdout.write([...violations, summary, ""].join("\n"));
+    const { violations, grants, reclaims, excepted } = await playGuardWorlds(seed, schedules);
+    const limits = Object.entries(excepted).map(([limit, count]) => `excepted overlaps, ${limit}: ${count}`);
+    const summary = `violations ${violations.length}, grants ${grants}, reclaimed keys ${reclaims}, schedules ${schedules}, seed ${seed}`;
+    process.stdout.write([...violations, ...limits, summary, ""].join("\n"));
     return violations.length === 0 ? 0 : 1;
   }
   const [faults, steps] = PLANS[areFair ? "fair" : "plain"][areLong ? "long" : "short"];
