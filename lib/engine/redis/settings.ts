@@ -7,7 +7,7 @@ export interface RedlockSettings extends Partial<Settings> {
    * The restart guard keeps a master that may have lost locks from granting them a second time.
    *
    * `mode`:
-   * - "auto", the default: such a master counts only if no other has the lock. It needs no setup.
+   * - "auto", the default: holders reclaim their locks after a restart, and others wait for at most 30s. It needs no setup.
    * - "full": it cannot vote until all lost locks have expired (its quarantine). New masters also start in quarantine
    *   unless you call `bootstrap`, and every client must use the same list of masters.
    * - "connection": as "full", but checked once per connection, which is unsafe behind a proxy that can switch servers.

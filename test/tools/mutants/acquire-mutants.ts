@@ -60,12 +60,8 @@ export const ACQUIRE_MUTANTS: readonly Mutant[] = [
     name: "faults count as votes",
     seenIn: "much like redlock-py, whose quorum counted only the nodes connected",
     edits: [
-      ["engine/core/grant.ts", "const result = tally({ granted,", "const result = tally({ granted: granted + faults,"],
-      [
-        "engine/core/grant.ts",
-        'if (vote.kind === "granted" && (vote.marker',
-        'if (vote.kind !== "refused" && vote.kind !== "pending" && (vote.marker',
-      ],
+      ["engine/core/grant.ts", "tally({ granted: free,", "tally({ granted: free + faults,"],
+      ["engine/core/grant.ts", "if (trusted >= quorum", "if (trusted + faults >= quorum"],
     ],
     caughtBy: "a silent majority costs one time limit, and then nothing",
     isSeenBy: RANDOM_FAULTS,
@@ -75,8 +71,8 @@ export const ACQUIRE_MUTANTS: readonly Mutant[] = [
     seenIn: "redlock 4",
     edits: [
       [
-        "engine/core/acquire.ts",
-        "this.token = engine.identity?.token(settings.intent) ?? engine.random.token();",
+        "engine/core/acquire-poll.ts",
+        "this.token = engine.identity?.token(call.settings.intent) ?? engine.random.token();",
         "this.token = (engine as { token?: Token }).token ??= engine.random.token();",
       ],
     ],
@@ -120,7 +116,13 @@ export const ACQUIRE_MUTANTS: readonly Mutant[] = [
   {
     name: "requests are never cancelled",
     seenIn: "the prototype of this engine",
-    edits: [["engine/core/acquire.ts", "return this.isSettled || this.cancellation.isCancelled || ", "return "]],
+    edits: [
+      [
+        "engine/core/acquire-poll.ts",
+        "this.cancellation.isCancelled || super.isCancelled()",
+        "this.engine.lines.isClosed",
+      ],
+    ],
     caughtBy: "a request is cancelled once its time limit is over",
   },
 ];

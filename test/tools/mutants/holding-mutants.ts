@@ -44,13 +44,7 @@ export const HOLDING_MUTANTS: readonly Mutant[] = [
   },
   {
     name: "extension by a single node",
-    edits: [
-      [
-        "engine/core/extension.ts",
-        'if (extended >= this.#quorum) return "extended";',
-        'if (extended >= 1) return "extended";',
-      ],
-    ],
+    edits: [["engine/core/extension.ts", "if (extended >= this.quorum) {", "if (extended >= 1) {"]],
     caughtBy: "on a minority fails, changes nothing and releases nothing",
   },
   {
