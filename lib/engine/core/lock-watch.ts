@@ -45,6 +45,8 @@ interface Watched {
   readonly holding: Holding;
   /** By node. */
   readonly keys: KeyState[];
+  /** A check has found a restart. Missing keys are healed once a quorum has confirmed the lock. */
+  needsHeal?: boolean;
 }
 
 /** One node's part in the watch. */
@@ -107,7 +109,6 @@ export class LockWatch {
   async #checkNodes(engine: Engine, choose: (node: NodeWatch) => Turn): Promise<void> {
     const round: Round = {
       checked: new Set(),
-      restarted: new Set(),
       startedAt: engine.clock.now(),
       serial: nextSerial(),
     };
@@ -142,8 +143,8 @@ export class LockWatch {
       if (!isKeyAnswer(answer) || before === undefined) isComplete = false;
       else if (!hasRestarted(lock.holding, before.marker, answer.marker)) record(lock, index, answer, checkedAt);
       else {
-        round.restarted.add(lock);
-        if (before.answer.kind !== "extended") lock.keys[index] = { answer, marker: answer.marker, checkedAt };
+        lock.needsHeal = true;
+        if (before.answer.kind !== "extended") record(lock, index, answer, checkedAt);
         else {
           const reclaimUntil = Math.max(answer.marker?.restartedAt ?? 0, checkedAt) + GRACE_PERIOD_MS;
           if (answer.kind !== "extended") lock.keys[index] = { reclaimUntil, ...before };
@@ -200,8 +201,6 @@ interface Round {
   readonly startedAt: number;
   readonly serial: number;
   readonly checked: Set<Watched>;
-  /** The locks for which this round has found a restart. */
-  readonly restarted: Set<Watched>;
 }
 
 function listHeld(engine: Engine): readonly Holding[] {
@@ -231,16 +230,19 @@ function hasRestarted({ startedAt }: Holding, before: Marker | undefined, now: M
   return before === undefined ? now.restartedAt > startedAt : before.run !== now.run;
 }
 
-/** Stores an answer from the same run of the server as the one before. */
-function record({ keys }: Watched, index: number, answer: KeyAnswer, checkedAt: number): void {
+/** Stores an answer that needs no reclaim. A deletion is remembered until the key is back, also across a restart. */
+function record({ holding, keys }: Watched, index: number, answer: KeyAnswer, checkedAt: number): void {
   const before = keys[index];
+  // A key that was only handed to the waiter of a fair lock expires soon.
+  const mayBeHandedOver = holding.queue !== undefined && holding.votes[index]?.kind !== "granted";
   const isReplaced = answer.kind === "refused" || before?.marker?.id === answer.marker?.id;
-  const wasDeleted = before?.isDeleted === true || (before?.answer.kind === "extended" && isReplaced);
+  const wasDeleted =
+    before?.isDeleted === true || (before?.answer.kind === "extended" && isReplaced && !mayBeHandedOver);
   keys[index] = { answer, marker: answer.marker, checkedAt, isDeleted: answer.kind !== "extended" && wasDeleted };
 }
 
 /** Ends each lock of the round that fewer than a quorum last confirmed, and heals the others after a restart. */
-function judge({ checked, restarted, startedAt }: Round): void {
+function judge({ checked, startedAt }: Round): void {
   for (const lock of checked) {
     const { holding, keys } = lock;
     const { clock, nodes, quorum } = holding.engine;
@@ -255,7 +257,10 @@ function judge({ checked, restarted, startedAt }: Round): void {
     const fresh = confirmed.filter(({ checkedAt = Number.NEGATIVE_INFINITY }) => checkedAt >= startedAt);
     if (fresh.length < quorum) continue;
     holding.confirmedAt = Math.max(holding.confirmedAt, startedAt);
-    if (!restarted.delete(lock)) continue;
+    // A key that missed an extension expires, which looks like a deletion. The quorum shows that nobody ended the lock.
+    if (holding.extensions > 0) for (const [index, key] of keys.entries()) keys[index] = { ...key, isDeleted: false };
+    if (!lock.needsHeal) continue;
+    lock.needsHeal = false;
     const plan = { isCancelled: () => holding.cancellation.isCancelled, remainingMs: () => holding.remaining() };
     for (const [index, node] of nodes.entries()) {
       if (keys[index]?.answer.kind === "missing" && !keys[index].isDeleted) void healOne(node, holding, plan);
