@@ -37,5 +37,5 @@ export const CHANGES: { [Name in keyof Entries]: Change<Entries[Name]>[] } = {
   "serve-flags": [],
   exports: [],
   metrics: [],
-  openapi: [],
+  openapi: [{ step: "no longer have `needsGuard`", affects: (line) => line.includes("needsGuard") }],
 };

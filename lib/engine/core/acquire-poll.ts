@@ -138,12 +138,15 @@ export class AcquirePoll extends GrantPoll<Decision> implements AcquireRequest {
   }
 }
 
+/** Fixed, so that a trace can tell such a reading from the failed extension of a lost lock. */
+export const READING_TOKEN = "f".repeat(40) as Token;
+
 /**
  * Finds out whether the restart guard still refuses a lock, without writing a key that would look like a hold. It
  * extends a token that no key has. The result is `won` if the wait is over, even if another client has the lock.
  */
 export class ReadingPoll extends GrantPoll<Grant> {
-  readonly token: Token = this.engine.random.token();
+  readonly token: Token = READING_TOKEN;
 
   override vote(nodeIndex: number, vote: Marked<ExtendVote | AcquireVote>, tookMs: number): void {
     const isFree = vote.kind === "missing" || vote.kind === "extended";

@@ -1,6 +1,7 @@
 // lib/engine/core: the Redlock algorithm over the interfaces LockNode, Clock and Random, and the verdict on a lock from readings of N nodes.
 // It does no I/O and has no clock or random source of its own, so the same code runs on real nodes and in the simulation.
 
+export { READING_TOKEN } from "./acquire-poll";
 export { DRIFT_FACTOR, driftMs, marginMs, quorumOf } from "./arithmetic";
 export { checkOptions } from "./check-options";
 export { type BootstrapResult, type NodeGroup, type NodeStatus, type NodeWarning, RedlockClient } from "./client";

@@ -30,11 +30,19 @@ import { Series } from "./ending/series";
 import { createSecondPrimaryLoss, createUnseenLoss, type SecondPrimaryKey } from "./ending/unseen-loss";
 import { Vacancies } from "./ending/vacancies";
 import { type Assessed, isHeld, type NodeKeys, type Observation, type Reading, type Waiter } from "./observation";
-import { listOverlaps, mayOverlap } from "./overlaps/overlaps";
+import { isContested, listOverlaps, mayOverlap } from "./overlaps/overlaps";
 import { type HoldEntry, HoldTable } from "./records/hold-table";
 import { HoldLedger } from "./records/ledger";
 import { readAction } from "./removals/operator-actions";
-import { createEstimatedState, createState, type HoldState, isLasting, restoreState, toRecord } from "./state";
+import {
+  createEstimatedState,
+  createState,
+  type HoldState,
+  hasEngineToken,
+  isLasting,
+  restoreState,
+  toRecord,
+} from "./state";
 import { type HoldEvent, step } from "./step";
 import { recallTtl } from "./validity/ttl";
 import { findLostHold } from "./validity/validity";
@@ -47,6 +55,8 @@ import { Attempts } from "./verdict/attempts";
 const SETTLE_MS = 2500;
 /** A waiter acquires within this time of a release. */
 const RETRY_MS = 250;
+/** An attempt that the restart guard refuses keeps its keys for less than this. */
+const REFUSED_MS = 1000;
 const SETTLING_MAX = 200_000;
 /** The most holds that one call reconsiders or counts, so that it takes only a few milliseconds. */
 const SETTLED_AT_ONCE = 250;
@@ -265,6 +275,14 @@ export class Holds {
     const { renewedAt } = entry.hold.record;
     if (renewedAt !== record.renewedAt && renewedAt.at(-1)?.fromMs !== undefined) this.#offer(entry, seen.at);
     this.baselines.intervals.noteRenewals(this.families.find(resource), renewalTimes, entry.hold.renewalTimes);
+    const isNew = record.kind !== "hold" && entry.hold.record.kind === "hold";
+    if (!isNew || !this.#isContested(resource, seen.at) || !hasEngineToken(entry.hold)) return;
+    entry.hold = { ...entry.hold, mayBeRefused: true };
+    this.#settleLater(entry, seen.at);
+  }
+
+  #isContested(resource: string, at: number): boolean {
+    return this.reclaims.has(resource) || this.table.list(resource).some(({ hold }) => isContested(hold, at));
   }
 
   /** Learns a lock's family and the usual TTL from the start of a hold. */
@@ -313,7 +331,7 @@ export class Holds {
       byLayout ?? this.familyRecords.findLayoutPurpose(inferred.resource),
     );
     const { age } = PURPOSES[purpose];
-    if (!isCountable(purpose, inferred.heldMs)) return;
+    if (!isCountable(purpose, inferred.heldMs) || this.#isContested(inferred.resource, inferred.endedAt)) return;
     // A short hold that seems to begin after the current hold did is taken for a write to that hold's key.
     const { valueSince = null, record } = this.findCurrentState(inferred.resource) ?? {};
     const isRewrite = (valueSince ?? record?.firstSeenAt ?? now) < inferred.endedAt - (inferred.heldMs ?? 0);
@@ -541,12 +559,20 @@ export class Holds {
       if (!isLasting(hold)) {
         // This entry was queued while the hold lasted. The hold's end has queued a later one, which settles it.
         if (isQueuedAgain) continue;
-        const isAttempt = this.attempts.hasFailed(hold);
+        const { end, startedAt, seenAt } = hold.record;
+        const isRefused = hold.mayBeRefused && end === "released" && seenAt - startedAt < REFUSED_MS;
+        const isAttempt = isRefused || this.attempts.hasFailed(hold);
         this.#step(entry, { kind: "settled", at: now, holder: hold.findHolder?.() ?? null, isAttempt }, now);
       }
+      if (hold.mayBeRefused) entry.hold = { ...entry.hold, mayBeRefused: false };
       this.#offer(entry, now);
       this.#noteOverlapping(hold.record);
     }
+  }
+
+  #settleLater(entry: HoldEntry, now: number): void {
+    if (this.#settling.length < SETTLING_MAX) this.#settlesAt.set(entry, now + SETTLE_MS);
+    pushBounded(this.#settling, { entry, at: now + SETTLE_MS }, SETTLING_MAX, "settling_holds");
   }
 
   #step(entry: HoldEntry, observation: Observation, now: number): void {
@@ -574,8 +600,7 @@ export class Holds {
           this.baselines.expectations.noteOverdue(resource, false);
           this.vacancies.noteEnd(entry, this.#rules?.match(resource) ?? null);
         }
-        if (this.#settling.length < SETTLING_MAX) this.#settlesAt.set(entry, now + SETTLE_MS);
-        pushBounded(this.#settling, { entry, at: now + SETTLE_MS }, SETTLING_MAX, "settling_holds");
+        this.#settleLater(entry, now);
         break;
       case "lost":
       case "claimed":

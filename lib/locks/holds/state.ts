@@ -84,6 +84,8 @@ export interface HoldDraft {
   isRenewalUndated: boolean;
   /** The last write was not seen to be a renewal. It may be an acquire, so no renewal is expected. */
   mayBeReacquired: boolean;
+  /** It began while the restart guard may have refused it, see `isContested`, and has not settled yet. */
+  mayBeRefused: boolean;
   findHolder: Reading["findHolder"];
   /** Its token identifies this holder, so a later write of the same value is this holder's. */
   namesHolder: boolean;
@@ -131,6 +133,7 @@ export function createState(record: HoldRecord): HoldDraft {
     expiryMovedAt: null,
     isRenewalUndated: false,
     mayBeReacquired: false,
+    mayBeRefused: false,
     findHolder: null,
     namesHolder: record.client !== null,
     releasesByTtl: false,
@@ -174,6 +177,10 @@ export function toRecord({ record, isObserved }: HoldState): HoldRecord {
 
 export function isLasting({ record, isObserved }: HoldState): boolean {
   return isObserved && record.end === null;
+}
+
+export function hasEngineToken({ keys, record }: HoldState): boolean {
+  return keys.some(({ key }) => key?.clientTag && key.fingerprint === record.fingerprint);
 }
 
 /** Whether the hold was lost, force-expired or revoked. Its holder may not know that. */

@@ -6,6 +6,7 @@ import {
   findGrantTime,
   findLossTime,
   type MarkedVote,
+  type Marker,
   quorumOf,
   RECENT_LOSS_MS,
   voteIfFree,
@@ -32,15 +33,21 @@ export function findRecentLoss(
   const agoMs = Math.max(0, Math.round(now - findLossTime(marker)));
   if (agoMs >= RECENT_LOSS_MS) return undefined;
   const quarantinedForMs = measureGuardWaitMs(topology, now);
-  const deciding = listDeciding(topology);
-  const isNew = marker.cause === "started" || marker.cause === "missing";
-  const peers = deciding.filter((other) => other.marker?.id === marker.id);
-  if (isNew && peers.length >= quorumOf(deciding.length) && quarantinedForMs === 0) return undefined;
+  const isInGracePeriod = voteIfFree(marker, now).kind === "quarantined";
+  if (!isInGracePeriod && isFirstUse(marker, listDeciding(topology))) return undefined;
   const { cause } = marker;
   // The marker is no longer missing, and nothing shows that such a node ever had a lock.
   const reason =
     cause === "missing" ? "it is new to the engine, or was flushed or restarted empty" : describeLoss(cause);
   return { cause, reason, agoMs, quarantinedForMs, isEmptied: marker.emptiedAt + RECENT_LOSS_MS > now };
+}
+
+/** Whether the marker was created with those of a quorum, or before every other loss that the nodes remember. */
+function isFirstUse(marker: Marker, statuses: readonly MasterStatus[]): boolean {
+  if (marker.cause !== "started" && marker.cause !== "missing") return false;
+  const others = statuses.filter((status) => status.marker?.id !== marker.id);
+  if (statuses.length - others.length >= quorumOf(statuses.length)) return true;
+  return others.every((other) => other.marker !== undefined && findLossTime(other.marker) > findLossTime(marker));
 }
 
 function listDeciding({ statuses, singleServer }: Topology): MasterStatus[] {

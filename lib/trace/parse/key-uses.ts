@@ -3,6 +3,7 @@
 // rejected, and `other` is treated as having no effect on the lock.
 
 import { hash } from "node:crypto";
+import { READING_TOKEN } from "@/lib/engine/core";
 import { isUnlockKey } from "@/lib/masters/layouts";
 import { type Call, copyText, isScript, unescapeBytes } from "./calls";
 import { type Effect, listEffects } from "./commands";
@@ -96,7 +97,8 @@ export function listKeyUses(sent: Call): KeyUse[] {
     }));
   }
   const keys = rest.slice(0, Number(keyCount));
-  const values = rest.slice(Number(keyCount));
+  const given = rest.slice(Number(keyCount));
+  const values = given.filter((word) => word !== READING_TOKEN);
   const [value = "", ttl] = values;
   const isProbing = inner.some(({ name }) => name === "exists");
   const isOffer = values.length === 2 && Number(ttl) >= TTL_MIN && inner.every(({ name }) => name === "exists");
@@ -123,6 +125,8 @@ export function listKeyUses(sent: Call): KeyUse[] {
   for (const [key, own] of byKey)
     if (!own.some(isWrite) && (hasFailed || own.some(({ kind }) => kind === "invalid")))
       byKey.set(key, [{ key, kind: "invalid" }]);
+  // An engine client that waits for the restart guard reads the key with an extension that cannot succeed.
+  if (values.length < given.length) for (const [key, own] of byKey) if (!own.some(isWrite)) byKey.delete(key);
   return Array.from(byKey, ([key, effects]) => ({ key, address, at, serverAt, unit, effects, script }));
 }
 

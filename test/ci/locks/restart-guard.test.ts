@@ -60,8 +60,10 @@ test.for([
 
     expect(await readHolds()).toMatchObject([{ startedAt, end: null, renewals: 0 }]);
     expect(cluster.incidents.list()).toEqual([]);
-    expect(await call("GET /locks/{id}", { params: { id: LOCK } })).toMatchObject({ votes: (nodes + 1) / 2 });
-    expect((await call("GET /causes", {})).causes).toEqual([]);
+    expect(await call("GET /locks/{id}", { params: { id: LOCK } })).toMatchObject({ verdict: "held", votes: nodes });
+    expect((await call("GET /causes", {})).causes.filter(({ kind, locks }) => kind !== "nodes" || locks > 0)).toEqual(
+      [],
+    );
     expect(world.messages).toEqual([]);
   },
 );

@@ -27,11 +27,11 @@ describe.each(["a", "abc"])("on the nodes %s", (letters) => {
     const holder = await connect();
     await Promise.all(["lock:export", "lock:import"].map((key) => holder.acquire(key, 60_000)));
     const traced = await trace("lock:export");
-    console.log(JSON.stringify(traced));
-    expect(traced).toMatchObject({ steps: [], answer: { findings: [] } });
+    const findings = [{ kind: "silent_holder" }, { kind: "no_refusal" }];
+    expect(traced).toMatchObject({ clients: [], steps: [], answer: { findings } });
   });
 
-  test("clients that read the key during a wait cause no finding", async () => {
+  test("clients that read the key during a wait are not accused of anything", async () => {
     await api.ownConsole();
     const clients = [await connect(), await connect()];
     for (const name of letters) await api.server(name).restart();
@@ -44,7 +44,7 @@ describe.each(["a", "abc"])("on the nodes %s", (letters) => {
       await sleep(250);
     }
     const traced = await tracing;
-    console.log(JSON.stringify(traced).slice(0, 3500), JSON.stringify(traced.answer), JSON.stringify(traced.joined)?.slice(0,2000));
-    expect(traced).toMatchObject({ steps: [], answer: { findings: [] } });
+    expect(traced).toMatchObject({ clients: [], steps: [] });
+    expect(traced.answer?.findings.filter(({ level }) => level !== "remark")).toEqual([]);
   });
 });

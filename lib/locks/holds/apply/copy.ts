@@ -34,6 +34,7 @@ export function copyState(hold: HoldState): HoldDraft {
     expiryMovedAt: hold.expiryMovedAt,
     isRenewalUndated: hold.isRenewalUndated,
     mayBeReacquired: hold.mayBeReacquired,
+    mayBeRefused: hold.mayBeRefused,
     findHolder: hold.findHolder,
     namesHolder: hold.namesHolder,
     releasesByTtl: hold.releasesByTtl,

@@ -4,7 +4,7 @@
 import { GRACE_PERIOD_MS } from "@/lib/engine/core";
 import type { ServerDisruption } from "../../observe/servers/server-disruption";
 import type { Observation } from "../observation";
-import { type HoldState, isLasting } from "../state";
+import { type HoldState, hasEngineToken, isLasting } from "../state";
 import { step } from "../step";
 
 /** The grace period, and the time that the first client needs to reconnect and begin it. */
@@ -19,7 +19,7 @@ export function mayBeReclaimed(
   const { record, keys } = hold;
   if (record.kind !== "hold" || !isLasting(hold) || record.actions.length > 0 || hold.finishedAt !== null) return false;
   const isInterrupted = disruptions.length > 0 || keys.some(({ silent }) => silent !== null);
-  if (!isInterrupted || !keys.some(({ key }) => key?.clientTag && key.fingerprint === record.fingerprint)) return false;
+  if (!isInterrupted || !hasEngineToken(hold)) return false;
   const { end, lostBy, mayBeLostBy } = step(hold, observation, disruptions).hold.record;
   // The end is unknown if a key is read as missing before the restart is detected.
   const cause = lostBy ?? mayBeLostBy ?? end;

@@ -65,6 +65,17 @@ export function mayOverlap(hold: HoldState, startedAt: number): boolean {
 }
 
 /**
+ * Whether an engine client's lost hold had kept a key at this time. The restart guard then refuses other engine clients,
+ * even if a quorum writes their keys, so each of their attempts looks like a short hold.
+ */
+export function isContested(hold: HoldState, at: number): boolean {
+  const { end, client, loss } = hold.record;
+  const hasKeptKey = loss?.nodes.some(({ fate }) => fate === "kept" || fate === "silent") === true;
+  // `mayOverlap` allows for the error of the times in the other direction.
+  return end === "lost" && client !== null && hasKeptKey && mayOverlap(hold, at - 2 * TIMING_ERROR_MS);
+}
+
+/**
  * The error of a hold's times. That of a trace applies if only a trace shows its late release, because its client does
  * not report itself.
  */
@@ -97,6 +108,8 @@ export function listOverlaps(
       // The current hold is listed last, even if it began first. `withEarlier` already covers that order.
       if (withEarlier !== null && later.record.startedAt <= first.startedAt) return [];
       if (first.purpose === "shared" && later.record.purpose === "shared") return [];
+      // An incident cannot be taken back.
+      if (later.mayBeRefused) return [];
       const startedAt = findStart(later.record);
       if (later.record.kind !== "hold" || !(mayOverlap(hold, startedAt) || isPublished?.(first, later.record)))
         return [];
