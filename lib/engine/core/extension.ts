@@ -73,7 +73,7 @@ async function pollExtension(engine: Engine, call: ExtendCall, isCancelled: () =
     if (decision === "extended" || isCancelled() || holding?.remaining() === 0) return poll;
     if (holding !== null && mayReclaim && poll.mayHaveMetRestart) {
       mayReclaim = false;
-      await engine.watch.check(engine, [holding]);
+      await engine.watch.check(holding);
       if (holding.remaining() === 0) return poll;
     } else if (decision === "unknown" && poll.mayStartOver && restarts < engine.nodes.length) {
       waitMs = poll.timeLeftMs() ?? 0;

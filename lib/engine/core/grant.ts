@@ -133,7 +133,8 @@ export function withoutMarker<Plain extends { readonly kind: string }>(vote: Mar
  * | flush    | none                                           | long             |
  * | eviction | none                                           | none             |
  */
-function findCountTime(vote: Vote, votes: readonly Vote[], { quorum, ttlMs, startedAt }: GrantRequest): number {
+function findCountTime(vote: Vote, votes: readonly Vote[], request: GrantRequest): number {
+  const { quorum, ttlMs, isFenced, startedAt } = request;
   const marker = markerOf(vote);
   if (marker === undefined) return NEVER;
   const longMs = Math.min(Math.max(ttlMs, GRACE_PERIOD_MS), WAIT_MS_MAX);
@@ -141,9 +142,14 @@ function findCountTime(vote: Vote, votes: readonly Vote[], { quorum, ttlMs, star
     votes.flatMap((each) => markerOf(each) ?? []).filter(test).length;
   const isQuorumNew = count(({ createdAt }) => createdAt + RECENT_LOSS_MS > startedAt) >= quorum;
   const isQuorumEmptied = count(({ emptiedAt }) => emptiedAt + longMs > startedAt) >= quorum;
+  // A node itself keeps its grace period, so a grant shows that it is over. Until then it shows no fence counter either.
+  const graceEnds = (isFenced && !marker.hasFences ? votes : [vote]).map((each) =>
+    each.kind === "quarantined" && each.marker
+      ? Math.max(each.marker.restartedAt + GRACE_PERIOD_MS, startedAt + 1)
+      : NEVER,
+  );
   return Math.max(
-    // The node itself keeps the grace period, so a grant shows that it is over.
-    vote.kind === "granted" ? NEVER : Math.max(marker.restartedAt + GRACE_PERIOD_MS, startedAt + 1),
+    ...graceEnds,
     isQuorumEmptied ? marker.emptiedAt + longMs : NEVER,
     votes.some(isSilence) && !isQuorumNew ? Math.max(marker.restartedAt, marker.flushedAt) + longMs : NEVER,
   );

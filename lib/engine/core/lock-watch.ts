@@ -7,16 +7,19 @@ import { coveringTtlMs, healOne } from "./extension";
 import { GRACE_PERIOD_MS, withoutMarker } from "./grant";
 import type { Holding } from "./lock";
 import { nextSerial, TIMEOUT } from "./poll";
-import type { AutoGuard, CheckedLock, KeyAnswer, Marker } from "./ports";
+import type { AutoGuard, CheckedLock, Clock, KeyAnswer, LockNode, Marker } from "./ports";
 import { waitAtMost } from "./timeouts";
 
 /** A node is checked at every second tick, or at each while its checks fail. */
 const TICK_MS = 500;
 
-/** A lock that was held for less than this is checked only after a reconnect. */
+/** Until a lock has been held for this long, nodes are checked only after a reconnect. */
 const FIRST_CHECK_AFTER_MS = 1000;
 
-/** The keys that one check covers, unless the node had a loss. */
+/** After this time without an answer, a node is checked anew. */
+const CHECK_LASTS_MS_MAX = 5000;
+
+/** The keys that one check covers, unless the node has restarted or was flushed. */
 export const KEYS_PER_CHECK = 1000;
 
 /** After a longer pause, an operator may have ended a lock without this process seeing it. */
@@ -51,74 +54,95 @@ interface Watched {
 
 /** One node's part in the watch. */
 interface NodeWatch {
+  readonly node: LockNode;
   readonly index: number;
   /** Where the next check continues in the list of locks. */
   cursor: number;
-  lossId: string | undefined;
+  lossId?: string | undefined;
   /** Its next check covers every lock, and does not wait for its turn. */
   isUrgent: boolean;
+  /** When its running check began, monotonic; null if there is none. */
+  busySince: number | null;
 }
 
-/**
- * Watches the locks of one list of nodes. It runs only while there are locks: other engines may share the nodes, which
- * must not keep this one alive.
- */
+const watches = new WeakMap<readonly LockNode[], LockWatch>();
+
+/** The one watch of these nodes, which all engines that use them share. */
+export function findWatch(nodes: readonly LockNode[], clock: Clock): LockWatch {
+  return watches.getOrInsertComputed(nodes, () => new LockWatch(nodes, clock));
+}
+
+/** Watches the locks of one list of nodes. It knows an engine only while that has locks, and so keeps no other alive. */
 export class LockWatch {
   readonly #watched = new WeakMap<Holding, Watched>();
-  #nodes: readonly NodeWatch[] = [];
-  #isRunning = false;
+  readonly #engines = new Set<Engine>();
+  readonly #clock: Clock;
+  readonly #nodes: readonly NodeWatch[];
   #tickedAt = 0;
   /** When the process last continued after a long pause, monotonic. */
   #resumedAt = Number.NEGATIVE_INFINITY;
 
+  constructor(nodes: readonly LockNode[], clock: Clock) {
+    this.#clock = clock;
+    this.#nodes = nodes.map((node, index) => ({ node, index, cursor: 0, isUrgent: false, busySince: null }));
+  }
+
   /** To be called for each new lock. */
   start(engine: Engine): void {
-    if (this.#isRunning) return;
-    this.#isRunning = true;
-    const { clock, lines, lockNodes } = engine;
-    if (lockNodes.every(({ autoGuard }) => autoGuard === undefined)) return;
-    this.#nodes = lockNodes.map((_, index) => ({ index, cursor: 0, lossId: undefined, isUrgent: false }));
-    const stops = lockNodes.map(({ autoGuard }) =>
-      autoGuard?.onReconnect(() => void this.check(engine, listHeld(engine))),
-    );
+    const isRunning = this.#engines.size > 0;
+    if (!isRunning && this.#nodes.every(({ node }) => node.autoGuard === undefined)) return;
+    this.#engines.add(engine);
+    if (isRunning) return;
+    const stops = this.#nodes.flatMap((each) => each.node.autoGuard?.onReconnect(() => this.#checkAll(each)) ?? []);
     // A test can advance a manual clock by days. The nodes of the test double report each loss instead.
-    if (clock.isManual) return;
-    const tick = (count: number): void => {
-      this.#notePause(engine);
-      const held = listHeld(engine);
-      this.#isRunning = !lines.isClosed && held.length > 0;
-      if (this.#isRunning) clock.schedule(TICK_MS, () => tick(count + 1));
-      else for (const stop of stops) stop?.();
-      const since = clock.now() - FIRST_CHECK_AFTER_MS;
-      const older = held.filter(({ grantedAt }) => grantedAt <= since);
-      void this.#checkNodes(engine, (node) => {
-        if (node.isUrgent) return [held, []];
-        return count % 2 === 0 ? takeTurn(node, older) : [[], []];
-      });
+    if (this.#clock.isManual) return;
+    const tick = (wasChecked: boolean): void => {
+      this.#notePause();
+      for (const each of this.#engines) if (listHeld(each).length === 0) this.#engines.delete(each);
+      const held = this.#listHeld();
+      const isDue = !wasChecked && held.some(({ grantedAt }) => grantedAt + FIRST_CHECK_AFTER_MS <= this.#tickedAt);
+      if (held.length > 0) this.#clock.schedule(TICK_MS, () => tick(isDue));
+      else for (const stop of stops) stop();
+      this.#checkInTurn(held, isDue);
     };
-    this.#tickedAt = clock.now();
-    clock.schedule(TICK_MS, () => tick(1));
+    this.#tickedAt = this.#clock.now();
+    this.#clock.schedule(TICK_MS, () => tick(false));
   }
 
-  /** Checks these locks on every node now. Resolves when the nodes have answered, or the slow ones had their time. */
-  check(engine: Engine, holdings: readonly Holding[]): Promise<void> {
-    return this.#checkNodes(engine, () => [holdings, []]);
+  /** Checks one lock on every node now. Resolves when the nodes have answered, or the slow ones had their time. */
+  check(holding: Holding): Promise<void> {
+    return this.#runRound((guard, node, round) => this.#checkNode(guard, node, [[holding], []], round));
   }
 
-  /** @param choose the locks to check on a node, and those to add if it had a loss */
-  async #checkNodes(engine: Engine, choose: (node: NodeWatch) => Turn): Promise<void> {
-    const round: Round = {
-      checked: new Set(),
-      startedAt: engine.clock.now(),
-      serial: nextSerial(),
-    };
-    const checks = this.#nodes.flatMap((node) => {
-      const guard = engine.lockNodes[node.index]?.autoGuard;
-      const turn = choose(node);
-      return guard === undefined || turn[0].length === 0 ? [] : this.#checkNode(guard, node, turn, round);
+  #listHeld(): readonly Holding[] {
+    return [...this.#engines].flatMap(listHeld);
+  }
+
+  #checkAll(reconnected: NodeWatch): void {
+    reconnected.busySince = null;
+    for (const node of this.#nodes) node.isUrgent = true;
+    this.#checkInTurn(this.#listHeld(), true);
+  }
+
+  /** A node has one such check at a time. Further ones would use up the grace period of a process with many locks. */
+  #checkInTurn(held: readonly Holding[], isDue: boolean): void {
+    if (held.length === 0) return;
+    void this.#runRound(async (guard, node, round) => {
+      if (node.busySince !== null && round.startedAt < node.busySince + CHECK_LASTS_MS_MAX) await guard.check([]);
+      else if (isDue || node.isUrgent) {
+        const turn: Turn = node.isUrgent ? [held, []] : takeTurn(node, held);
+        node.isUrgent = false;
+        node.busySince = round.startedAt;
+        await this.#checkNode(guard, node, turn, round);
+        node.busySince = null;
+      }
     });
-    if (checks.length === 0 || engine.lines.isClosed) return;
-    await waitAtMost(engine.clock, STRAGGLERS_WITHIN_MS, Promise.all(checks));
+  }
+
+  async #runRound(check: (guard: AutoGuard, node: NodeWatch, round: Round) => Promise<void>): Promise<void> {
+    const round: Round = { checked: new Set(), startedAt: this.#clock.now(), serial: nextSerial() };
+    const checks = this.#nodes.flatMap((each) => (each.node.autoGuard ? check(each.node.autoGuard, each, round) : []));
+    await waitAtMost(this.#clock, STRAGGLERS_WITHIN_MS, Promise.all(checks));
     judge(round);
     for (const late of checks) void late.then(() => judge(round));
   }
@@ -127,14 +151,12 @@ export class LockWatch {
     const { index } = node;
     const checkedAt = round.startedAt;
     const locks = holdings.map((holding) => this.#find(holding));
-    // Until the answer is in, so that a silent node is tried at each tick.
-    node.isUrgent = true;
     const checkedAs = nextSerial();
     const readings = await guard.check(
       holdings.map(({ resources, token }) => ({ resources, token })),
       round.serial,
     );
-    const reclaims: Watched[] = [];
+    const reclaims = new Map<Watched, KeyAnswer>();
     let isComplete = true;
     for (const [position, lock] of locks.entries()) {
       const [answer, before] = [readings[position], lock.keys[index]];
@@ -145,23 +167,23 @@ export class LockWatch {
       else {
         lock.needsHeal = true;
         if (before.answer.kind !== "extended") record(lock, index, answer, checkedAt);
-        else {
-          const reclaimUntil = Math.max(answer.marker?.restartedAt ?? 0, checkedAt) + GRACE_PERIOD_MS;
-          if (answer.kind !== "extended") lock.keys[index] = { reclaimUntil, ...before };
-          reclaims.push(lock);
-        }
+        else reclaims.set(lock, answer);
       }
     }
-    const valid = reclaims.filter(({ holding }) => holding.remaining() > 0);
+    const valid = [...reclaims.keys()].filter(({ holding }) => holding.remaining() > 0);
     const reclaimedAs = nextSerial();
     const results = valid.length === 0 ? [] : await guard.check(valid.map((lock) => this.#toReclaim(lock)));
     for (const [position, lock] of valid.entries()) {
-      const answer = results[position];
+      const [answer, read, before] = [results[position], reclaims.get(lock), lock.keys[index] as KeyState];
+      const reclaimUntil = Math.max(read?.marker?.restartedAt ?? 0, checkedAt) + GRACE_PERIOD_MS;
+      isComplete &&= isKeyAnswer(answer);
       if (isKeyAnswer(answer)) lock.keys[index] = { answer, marker: answer.marker, checkedAt, reclaimedAs };
-      else isComplete = false;
+      else if (read?.kind !== "extended" && before.marker?.run !== read?.marker?.run)
+        lock.keys[index] = { reclaimUntil, ...before };
     }
-    node.isUrgent = !isComplete;
-    const hasLoss = node.lossId !== guard.marker?.id;
+    node.isUrgent ||= !isComplete;
+    // A cache evicts all the time.
+    const hasLoss = node.lossId !== guard.marker?.id && guard.marker?.cause !== "evicted";
     node.lossId = guard.marker?.id;
     if (hasLoss && others.length > 0) await this.#checkNode(guard, node, [others, []], round);
   }
@@ -169,15 +191,15 @@ export class LockWatch {
   /** Keys that are still there get their TTL back in any case, since a snapshot may lack the last extension. */
   #toReclaim({ holding, keys }: Watched): CheckedLock {
     const { engine, resources, token, settings, fence, replaced } = holding;
-    this.#notePause(engine);
+    this.#notePause();
     const mayWrite = holding.confirmedAt >= this.#resumedAt && !keys.some(({ isDeleted }) => isDeleted);
     const ttlMs = coveringTtlMs(engine, { holding, ttlMs: 1, settings });
     return { resources, token, reclaim: { ttlMs, mayWrite, fence, replaced } };
   }
 
-  #notePause({ clock }: Engine): void {
-    const now = clock.now();
-    if (now - this.#tickedAt > PAUSE_MS_MAX && !clock.isManual) this.#resumedAt = now;
+  #notePause(): void {
+    const now = this.#clock.now();
+    if (now - this.#tickedAt > PAUSE_MS_MAX && !this.#clock.isManual) this.#resumedAt = now;
     this.#tickedAt = now;
   }
 
@@ -204,6 +226,7 @@ interface Round {
 }
 
 function listHeld(engine: Engine): readonly Holding[] {
+  if (engine.lines.isClosed) return [];
   return engine.cancellations.held().filter((each) => each.engine === engine && each.remaining() > 0);
 }
 

@@ -226,7 +226,7 @@ export type KeyAnswer = Marked<Exclude<ExtendVote, Fault>>;
 export interface AutoGuard {
   /** The marker of its last reply. */
   readonly marker: Marker | undefined;
-  /** Sent at once or not at all, in order with the votes. A node that is down tries to connect. @returns one answer per lock */
+  /** Sent at once or not at all, in order with the votes. A node that is down tries to connect, also without locks. @returns one answer per lock */
   check(locks: readonly CheckedLock[], serial?: number): Promise<readonly Marked<ExtendVote>[]>;
   /** Calls back when the node can vote on a new connection, and keeps it connected. @returns stops it */
   onReconnect(listener: () => void): () => void;

@@ -11,7 +11,7 @@ import { FenceClock } from "./fence-clock";
 import { type Inspection, inspectResource } from "./inspect";
 import { checkKey, Holding, holdingOf, Lock, type LockOperations, type LockTransfer } from "./lock";
 import { releaseAndReport, reportAcquired } from "./lock-events";
-import { LockWatch } from "./lock-watch";
+import { findWatch } from "./lock-watch";
 import type { EntryName } from "./option-table";
 import {
   type CallSettings,
@@ -407,7 +407,7 @@ export class RedlockEngine implements LockOperations {
       nodes: breakers,
       lockNodes: nodes,
       timeLimit: new PollTimeouts(clock, breakers),
-      watch: new LockWatch(),
+      watch: findWatch(nodes, clock),
       guardWait: { endsAt: Number.NEGATIVE_INFINITY, sitOutUntil: Number.NEGATIVE_INFINITY },
     };
   }

@@ -41,6 +41,8 @@ export class ApplicationNode extends VotingNode {
   /** The last status, while the connections are suspended or resuming. */
   #lastStatus: MasterStatus | null = null;
   #resuming: Promise<void> | null = null;
+  /** The application's client ended while the server was down, so its holders still need their checks. */
+  #hasClientGivenUp = false;
   #isClosed = false;
 
   constructor(options: MasterNodeOptions, link: ClientLink) {
@@ -121,7 +123,10 @@ export class ApplicationNode extends VotingNode {
   #tick(): void {
     this.#quietTicks += 1;
     if (this.#resuming !== null) return;
-    const isAbandoned = this.#quietTicks >= CLOSED_TICKS && this.#link.isClosed;
+    const isServerDown = this.locks.isReconnecting || (!this.locks.isOpen && this.locks.cause.code === "not_listening");
+    const isHolding = this.health.guard.auto?.isWatched === true;
+    this.#hasClientGivenUp = this.#link.isClosed && isHolding && (this.#hasClientGivenUp || isServerDown);
+    const isAbandoned = this.#quietTicks >= CLOSED_TICKS && this.#link.isClosed && !this.#hasClientGivenUp;
     if (isAbandoned) void this.presences.withdraw();
     if (isAbandoned && !this.aside?.isBusy && !this.#hasWork) this.#disconnect();
     else if (this.#lastStatus !== null) return;

@@ -7,6 +7,8 @@ import { reauthenticateOnChange } from "./reauthenticate";
 
 const PAUSE_MS_MIN = 50;
 const PAUSE_MS_MAX = 1000;
+/** A holder asks twice a second. Several may share the socket. */
+const URGENT_TRIAL_PAUSE_MS = 400;
 const CLOSE_WITHIN_MS = 1000;
 
 export type ClientFactory = (options: RedisOptions) => Redis;
@@ -42,6 +44,7 @@ export class Transport {
   #attemptedAt = Number.NEGATIVE_INFINITY;
   #holds = 0;
   #isOnTrial = false;
+  #triedAt = Number.NEGATIVE_INFINITY;
 
   /** @param isBackground it keeps the process alive only between `hold` and `release` */
   constructor(createClient: ClientFactory, isBackground = false) {
@@ -114,7 +117,9 @@ export class Transport {
    * @param isUrgent also while it is still connecting, or an earlier trial is running
    */
   async replaceIfDropped(isUrgent = false): Promise<void> {
-    if (isUrgent ? this.#state === "down" : this.#isOnTrial || !this.isReady) return;
+    const isTooSoon = performance.now() < this.#triedAt + URGENT_TRIAL_PAUSE_MS;
+    if (isUrgent ? this.#state === "down" || isTooSoon : this.#isOnTrial || !this.isReady) return;
+    this.#triedAt = performance.now();
     const { client } = this;
     this.#isOnTrial = true;
     const { stream } = client;

@@ -63,6 +63,8 @@ interface AutoGuardSetup {
 
 /** The guard mode `auto` on one node: tells each vote what this process knows of the server, and reads the marker in its reply. */
 export class NodeAutoGuard {
+  /** Scripts may not run INFO, although the client may. */
+  lacksInfoInScripts = false;
   readonly #setup: AutoGuardSetup;
   readonly #listeners = new Set<() => void>();
   readonly #nonce = randomBytes(4).toString("hex");
@@ -84,7 +86,6 @@ export class NodeAutoGuard {
   #startedAt = Number.NEGATIVE_INFINITY;
   /** When the server last replied to a vote or to INFO, monotonic. */
   #contactAt = 0;
-  #lacksInfoInScripts = false;
   #refusal: { readonly reason: string; readonly until: number } | null = null;
   /** Reused until INFO or a reply brings something new. */
   #usual: Description | null = null;
@@ -186,8 +187,9 @@ export class NodeAutoGuard {
       (hasJustStarted || this.#facts.formerReplicationId !== null) && !settledRuns.has(markerField(runId));
     const mayEvict = evictionPolicy !== null && evictionPolicy !== "noeviction";
     const identity = runId === null ? "" : { direct: "", proxied: "r", checked: "rp" }[route];
-    const reads = this.#lacksInfoInScripts ? "" : `${identity}${mayEvict ? "e" : ""}`;
-    const flags = `${reads}${isNews ? "n" : ""}${this.#lacksInfoInScripts ? "x" : ""}${isYoung ? "y" : ""}`;
+    const reads = this.lacksInfoInScripts ? "" : `${identity}${mayEvict ? "e" : ""}`;
+    const blindness = this.lacksInfoInScripts ? `x${route === "proxied" ? "b" : ""}` : "";
+    const flags = `${reads}${isNews ? "n" : ""}${blindness}${isYoung ? "y" : ""}`;
     const earlierRunId = replaced?.runId ?? (this.#setup.isSingleServer() ? marker?.runId : "") ?? "";
     const agoMs = replaced === null ? 0 : Math.floor(performance.now() - replaced.at);
     const version = isNews ? "" : (marker?.version ?? "");
@@ -218,7 +220,7 @@ export class NodeAutoGuard {
     const marker = isBlind ? { ...parsed, run: `${parsed.restartStamp}|${this.#connections}` } : parsed;
     const failure = String(error);
     this.#usual = null;
-    this.#lacksInfoInScripts ||= lacksInfo === 1;
+    this.lacksInfoInScripts ||= lacksInfo === 1;
     if (marker === undefined || isDenied(failure)) {
       this.noteRefusal(failure);
       return { reply: { kind: "answer", value } };

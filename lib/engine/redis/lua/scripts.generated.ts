@@ -66,7 +66,8 @@ local function checkMarker(guard, cause)
   local hasEvicted = marker.evicted ~= '' and marker.evicted ~= '0'
   cause = cause or found
   if not stored then
-    local hasStarted = sawRestart or has('y') or claimed.runId == '' or claimed.runId ~= marker.runId
+    local isRunIdUnread = claimed.runId == '' or has('b') or has('r') and guard.lacksInfo
+    local hasStarted = sawRestart or has('y') or isRunIdUnread or claimed.runId ~= marker.runId
     cause, marker.createdAt = hasStarted and 'started' or hasEvicted and 'evicted' or 'missing', now
   end
   if cause then
@@ -76,6 +77,7 @@ local function checkMarker(guard, cause)
     marker.id, marker.cause, marker.hasFences, isChanged = (isShared and process or nonce) .. guard.args[7], cause, '0', true
   end
   if sawRestart and tonumber(marker.createdAt) > 0 then
+    marker.restartedAt = marker.createdAt
     marker.emptiedAt = math.min(math.max(1, now - agoMs), tonumber(marker.createdAt))
     marker.id, marker.cause, marker.createdAt, isChanged = nonce .. guard.args[7], 'emptied', 0, true
   end

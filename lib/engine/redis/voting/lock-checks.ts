@@ -1,6 +1,7 @@
 import type { AutoGuard, CheckedLock, ExtendVote, Marked, Marker } from "@/lib/engine/core";
 import type { MarkedReply, NodeAutoGuard } from "../guard/auto-guard";
 import { CHECK_WITHIN_MS } from "../guard/node-guard";
+import { factsFromInfo } from "../health/facts";
 import { CHECK, RECLAIM } from "../lua/scripts.generated";
 import { checkInput, readCheck, reclaimInput, splitCheck } from "../scripts/checks";
 import type { ScriptInput } from "../scripts/script";
@@ -33,6 +34,11 @@ export class LockChecks implements AutoGuard {
     const fault = cannotVote(this.#setup);
     if (fault?.kind === "unreachable") this.#setup.connection.hurry();
     if (fault !== null) return locks.map(() => fault);
+    if (locks.length > 0 && locks[0]?.reclaim === undefined && this.#guard.lacksInfoInScripts) {
+      // Behind a proxy that keeps its connections, nothing else shows an idle holder that the server has changed.
+      const info = await this.#setup.connection.send("INFO");
+      if (info.kind === "answer") this.#guard.learn(factsFromInfo(String(info.value)));
+    }
     const calls = splitCheck(locks, this.#setup.health.isSingleServer);
     return (await Promise.all(calls.map((call) => this.#call(call, serial)))).flat();
   }

@@ -7,7 +7,8 @@
     ARGV[5]        version of the marker that the client knows, or empty
     ARGV[6]        what the client knows of the server, separated by "|":
                      flags         r, p, e: always read the run ID, the former ID, the evictions;
-                                   x: scripts may not run INFO; n: no vote has reported the next three fields yet;
+                                   x: scripts may not run INFO; b: the same, and the server may have changed unnoticed;
+                                   n: no vote has reported the next three fields yet;
                                    y: the server has just started or was a replica, and a missing marker is news
                      runId, formerId, evicted  as in the marker
                      earlierRunId  a run ID that the client saw at this address earlier, or empty
@@ -76,7 +77,8 @@ local function checkMarker(guard, cause)
   local hasEvicted = marker.evicted ~= '' and marker.evicted ~= '0'
   cause = cause or found
   if not stored then
-    local hasStarted = sawRestart or has('y') or claimed.runId == '' or claimed.runId ~= marker.runId
+    local isRunIdUnread = claimed.runId == '' or has('b') or has('r') and guard.lacksInfo
+    local hasStarted = sawRestart or has('y') or isRunIdUnread or claimed.runId ~= marker.runId
     cause, marker.createdAt = hasStarted and 'started' or hasEvicted and 'evicted' or 'missing', now
   end
   if cause then
@@ -87,6 +89,7 @@ local function checkMarker(guard, cause)
   end
   -- Also when a process that did not see the restart has already replaced the marker, and taken the node for new.
   if sawRestart and tonumber(marker.createdAt) > 0 then
+    marker.restartedAt = marker.createdAt
     marker.emptiedAt = math.min(math.max(1, now - agoMs), tonumber(marker.createdAt))
     marker.id, marker.cause, marker.createdAt, isChanged = nonce .. guard.args[7], 'emptied', 0, true
   end
