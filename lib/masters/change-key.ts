@@ -8,8 +8,8 @@ export type Unsent = { readonly kind: "touched" } | { readonly kind: "no_route" 
 export interface KeyChange<Sender, Reply> {
   /** The server whose key was read; null if nothing has been read. */
   readonly server: ServerId | null;
-  /** For a key that only a watch identifies: whether the watch has seen no write. */
-  readonly isUntouched: (() => Promise<boolean>) | undefined;
+  /** For a change under `WATCH`: whether it may go on. `isGuarded` is false where the server allows no `WATCH`. */
+  readonly isUntouched: ((isGuarded: boolean) => Promise<boolean>) | undefined;
   listRoutes(): readonly Route<Sender>[];
   /** @returns null if the change was not sent, because the guard is refused or cannot connect to an accepted server */
   sendGuarded(
@@ -24,9 +24,9 @@ export async function changeKey<Sender, Reply>(change: KeyChange<Sender, Reply>)
   const { server, isUntouched } = change;
   if (isUntouched !== undefined) {
     // The guard's connection is new, so only a run ID can show where it leads.
-    const guarded = server?.runId ? await change.sendGuarded((runId) => runId === server.runId, isUntouched) : null;
+    const guarded = server?.runId ? await change.sendGuarded((runId) => runId === server.runId, () => isUntouched(true)) : null;
     if (guarded !== null) return guarded;
-    if (!(await isUntouched())) return { kind: "touched" };
+    if (!(await isUntouched(false))) return { kind: "touched" };
   }
   const sender = findSender(change.listRoutes(), server);
   return sender === undefined ? { kind: "no_route" } : change.send(sender);

@@ -51,6 +51,10 @@ export class KeyGuard {
     this.#createClient = createClient;
   }
 
+  get isRefused(): boolean {
+    return performance.now() < this.#refusedUntil;
+  }
+
   /**
    * Sends the script at most once. Only `timeout` and `lost` leave open whether it ran.
    *
@@ -60,7 +64,7 @@ export class KeyGuard {
     { script, input: { keys, args }, isAccepted, isUntouched }: GuardedChange,
     { actionMs }: TimeLimits,
   ): Promise<GuardedReply | null> {
-    if (performance.now() < this.#refusedUntil) return null;
+    if (this.isRefused) return null;
     const connection = await this.#take(actionMs);
     if (connection === null) return { kind: "not_sent", reason: "too many changes are waiting for this node" };
     const prepare = async (command: string, ...words: readonly Argument[]): Promise<Reply> => {

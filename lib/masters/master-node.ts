@@ -410,7 +410,7 @@ export class MasterNode extends VotingNode implements Master {
     return new Map(keys === 0 ? [] : [[0, keys]]);
   }
 
-  async releaseLock(recipe: ReleaseRecipe, isUntouched?: () => Promise<boolean>): Promise<ChangeAnswer> {
+  async releaseLock(recipe: ReleaseRecipe, isUntouched?: (isGuarded: boolean) => Promise<boolean>): Promise<ChangeAnswer> {
     const isCluster = this.#cluster !== null;
     const scripted = isCluster ? limitToSlot(recipe) : recipe;
     if (scripted === null) return { kind: "error", reason: ACROSS_SLOTS };
@@ -457,7 +457,7 @@ export class MasterNode extends VotingNode implements Master {
     seen: Buffer,
     replacement: Buffer,
     expiresAt?: readonly number[],
-    isUntouched?: () => Promise<boolean>,
+    isUntouched?: (isGuarded: boolean) => Promise<boolean>,
   ): Promise<ChangeAnswer> {
     const args = [seen, replacement, ...(expiresAt === undefined ? [] : [expiresAt.join()])];
     return (await this.#change(resource, COMPARE_AND_SWAP, { keys: [keyArgument(resource)], args }, isUntouched))
@@ -499,7 +499,7 @@ export class MasterNode extends VotingNode implements Master {
     resource: string,
     script: Script,
     input: ScriptInput,
-    isUntouched: (() => Promise<boolean>) | undefined,
+    isUntouched: ((isGuarded: boolean) => Promise<boolean>) | undefined,
     afterSend?: (connection: Connection) => void,
   ): Promise<{ answer: ChangeAnswer; failed: readonly unknown[] }> {
     const found = await this.#findServer(resource);

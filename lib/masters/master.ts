@@ -232,7 +232,9 @@ export interface Master extends LockNode {
    * @param isUntouched called once the server watches the key. If it returns false, or the key is written afterward, the
    * answer is `changed`. Where WATCH is not possible, it is called anew right before an unguarded change.
    */
-  releaseLock(recipe: ReleaseRecipe, isUntouched?: () => Promise<boolean>): Promise<ChangeAnswer>;
+  releaseLock(recipe: ReleaseRecipe, isUntouched?: (isGuarded: boolean) => Promise<boolean>): Promise<ChangeAnswer>;
+  /** False if the key's server is known to allow no `WATCH`, or cannot be told from another by its run ID. */
+  canGuard?(resource: string): boolean;
   /** Hands a free key to the first waiter for a fair lock, if there is one. To be called after a release that ignored the queue. */
   grantNextWaiter(resource: string): Promise<void>;
   /** Replaces the value if it still is exactly `seen`, in one atomic step. The remaining time stays. Otherwise as `releaseLock`. */
@@ -241,7 +243,7 @@ export interface Master extends LockNode {
     seen: Buffer,
     replacement: Buffer,
     expiresAt?: readonly number[],
-    isUntouched?: () => Promise<boolean>,
+    isUntouched?: (isGuarded: boolean) => Promise<boolean>,
   ): Promise<ChangeAnswer>;
   /**
    * When a key expires, as Unix time in milliseconds on the node's clock; -1 without a TTL, null without a key or a reply. Given such times as

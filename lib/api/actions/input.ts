@@ -45,7 +45,7 @@ export const expirySchema = z
   .max(512)
   .regex(/^(any|(never|\d{1,16})(,(never|\d{1,16}))*)$/, 'the expiry that a dry run returned, or "any"')
   .optional()
-  .describe("The `expiry` of a dry run, or `any` to compare only the value, which can remove a new holder's lock.");
+  .describe("The `expiry` of a dry run, or `any` to accept an active holder. Without a `holdId` that a console watches, `any` also accepts a later holder with this value.");
 export const oldKeysOnlySchema = z
   .boolean()
   .optional()

@@ -1,3 +1,4 @@
+import type { KeyWatch } from "../holds/removals/key-decision";
 import type { AuditEntry } from "@/lib/contract";
 import type { Clock, NodeId } from "@/lib/engine/core";
 import type { Master } from "@/lib/masters";
@@ -60,25 +61,16 @@ export class KeyHistory {
     return masters.filter((_, index) => watched[index]);
   }
 
-  /**
-   * What became of a key that was just read on one node, since a monotonic time. An unbroken trace decides where
-   * tracking leaves that open. `gap` means that no write was seen, but the key was not tracked throughout.
-   */
-  async readKeyFate(query: KeyQuery, since: number): Promise<KeyFate> {
-    const tracked = (await this.#findWatch(query.node)?.readKeyFate(query.resource, since)) ?? "gap";
+  /** What was seen of a key that was just read on one node, since a monotonic time. A trace can add a release. */
+  async readKeyWatch(query: KeyQuery, since: number): Promise<KeyWatch> {
+    const tracked = toKeyWatch(await this.#findWatch(query.node)?.readKeyFate(query.resource, since));
     if (tracked === "ended" || tracked === "unchanged") return tracked;
-    return (await this.#setup.traces.readKeyFate(query, since)) ?? tracked;
+    return (await this.#setup.traces.readKeyFate(query, since)) === "ended" ? "ended" : tracked;
   }
 
   /** Whether a key is known to have ended or been written since a monotonic time, without asking its node. */
-  findKnownFate(node: string, resource: string, since: number): KeyFate | undefined {
-    const fate = this.#findWatch(node)?.findKnownFate(resource, since);
-    return fate === "gap" ? undefined : fate;
-  }
-
-  /** Whether the watch of a node has been interrupted since a monotonic time, as by a restart or a failover. */
-  wasInterrupted(node: string, since: number): boolean {
-    return (this.#findWatch(node)?.interruption?.at ?? Number.NEGATIVE_INFINITY) > since;
+  findKeyWatch(node: string, resource: string, since: number): KeyWatch {
+    return toKeyWatch(this.#findWatch(node)?.findKnownFate(resource, since));
   }
 
   /** Classifies keys that were just read. @param entries of the audit log, which this process may not know yet */
@@ -158,4 +150,9 @@ export class KeyHistory {
   #findWatch(node: string): NodeWatch | undefined {
     return this.#setup.mirror.watches.find(({ column }) => column.master.id === node);
   }
+}
+
+function toKeyWatch(fate: KeyFate | undefined): KeyWatch {
+  if (fate === "renewed" || fate === "rewritten") return "written";
+  return fate === "ended" || fate === "unchanged" ? fate : "none";
 }

@@ -2,15 +2,13 @@
 
 import * as z from "zod";
 import { holderConnectionSchema, serverFindingSchema, situationSchema } from "@/lib/contract";
+import { activeHolderSchema } from "./active-holder";
 
 const warningSchema = z
   .strictObject({
     kind: z
       .enum([
         "may_not_be_lock",
-        "constant_value",
-        "holders_indistinguishable",
-        "not_watched",
         "holder_not_notified",
         "no_ttl",
         "unchecked_release",
@@ -23,10 +21,6 @@ const warningSchema = z
       ])
       .describe("Type of risk."),
     text: z.string(),
-    isPrevented: z
-      .literal(true)
-      .optional()
-      .describe("The console watches the key, and prevents this risk if the action sends the preview's `holdId`."),
   })
   .meta({ title: "RemovalWarning" });
 export type Warning = z.infer<typeof warningSchema>;
@@ -59,8 +53,7 @@ const nodeResultSchema = z
       .literal(true)
       .optional()
       .describe(
-        "The key still has the token: the check for a new or active holder left it there. " +
-          'Expiry "any" skips that check.',
+        "The key still has the token, but the preview did not show it, or it was written since.",
       ),
     isSpared: z
       .literal(true)
@@ -106,10 +99,12 @@ export const removalAnswerFields = {
     .string()
     .optional()
     .describe(
-      "Identifies the holder of a lock without a unique token. Send it with the action that follows a dry run.",
+      "The expiry times that a dry run saw. An action without a `holdId` needs them.",
     ),
   holdId: z.string().optional().describe("Identifies the hold that a dry run saw. Always send it with the action."),
-  mayRepeat: z.literal(true).optional().describe("A later hold may have the same value."),
+  activeHolder: activeHolderSchema
+    .optional()
+    .describe('Only in a dry run: the action needs `expiry: "any"`, and the other fields assume it.'),
   family: z.string().optional().describe("The lock's family. Only in a dry run."),
   connection: holderConnectionSchema
     .optional()

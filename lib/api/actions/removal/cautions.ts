@@ -7,8 +7,9 @@ import {
   type LockDetail,
   type ServerFinding,
 } from "@/lib/contract";
-import { NO_TTL, type ValueScope, workEnded, workStopped } from "@/lib/locks";
+import { workEnded, workStopped } from "@/lib/locks";
 import type { ActionContext } from "../context";
+import type { ActiveHolder } from "./active-holder";
 import type { Warning } from "./answer";
 import { needsOptIn } from "./check-status";
 import { formatExpiry } from "./hold-id";
@@ -42,11 +43,6 @@ const CONNECTION_WARNINGS: Readonly<Record<"open" | "unknown", Warning>> = {
   },
 };
 
-const NOT_WATCHED: Warning = {
-  kind: "not_watched",
-  text: "The key is not watched after the preview. The value looks unique, but if its client uses it again, this action can affect a later hold.",
-};
-
 const ONLY_PRIMARY = "This action does not change that server.";
 const EFFECTS_ON_REMOVALS: Readonly<Partial<Record<ServerFinding["kind"], string>>> = {
   two_primaries: ONLY_PRIMARY,
@@ -61,17 +57,16 @@ export interface Cautions {
   readonly check: string | null;
   readonly expiry?: string;
   readonly holdId?: string;
-  readonly mayRepeat?: true;
+  readonly activeHolder?: ActiveHolder;
   readonly family?: string;
   readonly connection?: HolderConnection;
   readonly mayBeConnected?: true;
 }
 
 export function describeCautions(context: ActionContext, request: RemovalRequest, target: VerifiedTarget): Cautions {
-  const { fingerprint, client, identity, scope, detail, expiresAt, holdId, isWatched } = target;
+  const { fingerprint, client, identity, detail, expiresAt, holdId, activeHolder } = target;
   const caution = findDataWarning(target);
   const warnings: Warning[] = caution === null ? [] : [{ kind: "may_not_be_lock", text: caution }];
-  if (!request.oldKeysOnly) warnings.push(...warnOfLaterHolds(scope, isWatched, expiresAt));
   if (identity?.recognition.ignoresToken) warnings.push(UNCHECKED_RELEASE);
   const connection = (detail.holder?.fingerprint === fingerprint && detail.holder.connection) || undefined;
   // The process that took a unique lock has only queued the job.
@@ -81,9 +76,9 @@ export function describeCautions(context: ActionContext, request: RemovalRequest
     warnings,
     serverFindings: selectServerFindings(detail.servers),
     check: detail.advice.check ?? chooseCheck(client, connection, detail),
-    expiry: scope === "constant" ? formatExpiry(expiresAt) : undefined,
+    expiry: request.dryRun ? formatExpiry(expiresAt) : undefined,
     holdId,
-    mayRepeat: (scope !== "engine" && scope !== "unique") || undefined,
+    activeHolder,
     family: request.dryRun ? detail.family : undefined,
     connection,
     mayBeConnected: needsOptIn(context, client, connection && detail.holderState) || undefined,
@@ -112,27 +107,6 @@ export function findDataWarning(target: Target): string | null {
 /** Why the key may not be a lock; null if it is one. */
 export function findDoubt({ isNumber, detail }: Target): string | null {
   return isNumber ? MAY_BE_COUNTER : (detail.dataWarning ?? null);
-}
-
-/** What the value leaves open about the hold. @param expiresAt the expiry times that are compared, if any */
-function warnOfLaterHolds(
-  scope: ValueScope,
-  isWatched: boolean | undefined,
-  expiresAt: readonly number[] | undefined,
-): Warning[] {
-  if (scope === "engine" || (scope !== "constant" && isWatched !== false)) return [];
-  if (scope === "unique") return [NOT_WATCHED];
-  const isPrevented = (isWatched && expiresAt !== undefined) || undefined;
-  if (expiresAt !== undefined && !expiresAt.includes(NO_TTL)) {
-    const text =
-      "The value may not be a unique token, so the holder ID cannot tell holds apart. Only a comparison with a preview can, and a renewal may also count as a change.";
-    return [{ kind: "constant_value", text, isPrevented }];
-  }
-  const cause = expiresAt === undefined ? "its expiry is not compared" : "the key has no TTL";
-  const text = isPrevented
-    ? "The value may not be a unique token and the key has no TTL. Only watching the key, from this preview until the action, can tell this hold from a later one."
-    : `The console cannot tell holders apart: the value may not be a unique token and ${cause}. If the lock has a new holder, this action affects that holder.`;
-  return [{ kind: "holders_indistinguishable", text, isPrevented }];
 }
 
 /** What to verify before any action whose advice names nothing. The console never knows that a holder has stopped. */

@@ -1,7 +1,6 @@
 // Step 3 of a removal: applies the change on each node, except on replicas.
 
 import { AppError } from "@/lib/contract";
-import { type KeyDecision, NO_TTL } from "@/lib/locks";
 import { type ChangeAnswer, describeWriteRefusal, findShard } from "@/lib/masters";
 import type { ActionContext } from "../context";
 import type { NodeResult } from "./answer";
@@ -9,7 +8,7 @@ import { readNode } from "./read-nodes";
 import { isSameLock, type TargetNode } from "./read-target";
 import { mayHaveChanged } from "./report";
 import type { RemovalRequest } from "./request";
-import { ATTEMPTS_MAX, type VerifiedTarget } from "./verify-target";
+import type { VerifiedTarget } from "./verify-target";
 
 const MAY_BE_LATER_HOLD = "it has the same value, but may be a new or active hold";
 const NOT_PREVIEWED = "it has the same value, but is not a key that the preview showed";
@@ -21,7 +20,7 @@ export type ApplyAnswer = ChangeAnswer | { readonly kind: "in_use" };
 /** What a node checks besides the value, as `Master.releaseLock` takes it. */
 export interface Guard {
   readonly expiresAt: readonly number[] | undefined;
-  readonly isUntouched: (() => Promise<boolean>) | undefined;
+  readonly isUntouched: ((isGuarded: boolean) => Promise<boolean>) | undefined;
 }
 
 /** How one action changes one node. */
@@ -114,33 +113,16 @@ function spareKey({ check }: VerifiedTarget, node: TargetNode, expected: NodeRes
   return { ...expected, ...(node.hasTarget && kept), ...(isSpared && { isSpared }) };
 }
 
-/** @returns null if the key stays */
-export function toGuard({ check }: VerifiedTarget, node: TargetNode, decision: KeyDecision): Guard | null {
-  if (decision.kind === "keep") return null;
-  const isUntouched = async (): Promise<boolean> =>
-    (await check.decideAgain(node, check.keys.get(node.master)?.expiresAt ?? null)).kind !== "keep";
-  return {
-    expiresAt: decision.expiries?.length ? decision.expiries : undefined,
-    isUntouched: decision.kind === "untouched" ? isUntouched : undefined,
-  };
-}
-
 async function changeNode(
   context: ActionContext,
   target: VerifiedTarget,
   node: TargetNode,
   { done, apply }: Change,
 ): Promise<NodeResult> {
-  let decision = target.check.findDecision(node);
-  let answer: ApplyAnswer = { kind: "changed" };
-  for (let attempt = 1; ; attempt += 1) {
-    const guard = toGuard(target, node, decision);
-    if (guard !== null) answer = await apply(node, guard);
-    // A renewal between the reading and the change also fails the comparison of the expiry, or the guard.
-    const mayBeRenewed = answer.kind === "changed" && guard?.expiresAt?.some((time) => time !== NO_TTL);
-    if (!mayBeRenewed || attempt === ATTEMPTS_MAX) break;
-    decision = await target.check.decideAgain(node);
-  }
+  const decision = target.check.findDecision(node);
+  const expiresAt = decision.kind !== "keep" && decision.expiries?.length ? decision.expiries : undefined;
+  const isUntouched = (isGuarded: boolean): Promise<boolean> => target.check.mayStillChange(node, isGuarded);
+  const answer = await apply(node, { expiresAt, isUntouched: decision.kind === "untouched" ? isUntouched : undefined });
   if (mayHaveChanged(toNodeResult(node, done, answer)))
     context.cluster.inventory.keys.removals.noteChange(node.master.id, target.resource, answer.kind === "done");
   if (answer.kind === "changed") return readAfterRefusal(context, target, node, done);

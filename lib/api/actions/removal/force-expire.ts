@@ -68,6 +68,7 @@ export const forceExpire = endpoint("POST /locks/{id}/force-expire", {
       .optional()
       .describe("IDs of the nodes to delete the key on; all if omitted."),
     oldKeysOnly: oldKeysOnlySchema,
+    atOnce: z.boolean().optional().describe("Deletes a reentrant lock without waiting for its lowest count."),
     dryRun: dryRunSchema,
   }),
   answer: forceExpireAnswerSchema,
@@ -144,14 +145,14 @@ async function deleteKeys(context: ActionContext, request: RemovalRequest, targe
   const wakeFailures: string[] = [];
   const results = await changeNodes(context, target, {
     done: "deleted",
-    async apply(node, { expiresAt, isUntouched }) {
+    async apply(node, guard) {
       const { master, recipe } = node;
       // A reentrant lock whose count rises and falls is deleted only at its lowest count.
       const isCycling =
-        request.expiry !== "any" && context.cluster.inventory.keys.findCyclingCount(master.id, resource);
+        !request.atOnce && context.cluster.inventory.keys.findCyclingCount(master.id, resource);
       const released = isCycling
-        ? await releaseAtRest(context, target, node)
-        : await master.releaseLock({ ...recipe, expiresAt }, isUntouched);
+        ? await releaseAtRest(context, target, node, guard)
+        : await master.releaseLock({ ...recipe, expiresAt: guard.expiresAt }, guard.isUntouched);
       if (released.kind === "done" && released.wakeFailure) wakeFailures.push(`${master.id} (${released.wakeFailure})`);
       return released;
     },

@@ -81,9 +81,13 @@ export function createNotHeldError(resource: string, nodes: readonly NodeRead[],
   const notHeld = `No node${answered < nodes.length ? " that responded" : ""} has this lock with that holder ID.`;
   const details = { votes, ...(isRewritten && { isRewritten }) };
   // Every attempt may raise a number, which a command that reads the key once cannot see.
-  const isNumber = nodes.some(({ key }) => /^-?\d{1,12}$/.test(key?.value ?? ""));
+  const isNumber = nodes.some(({ key }) => isNumeric(key));
   const unchanged = isNumber ? `Nothing was changed. The key holds a number. ${IF_CHANGING}` : "Nothing was changed.";
   return new AppError("lock_changed", `${notHeld} ${isRewritten ? REWRITTEN : unchanged}`, { details });
+}
+
+export function isNumeric(key: KeyReading | null): boolean {
+  return /^-?\d{1,12}$/.test(key?.value ?? "");
 }
 
 /** The refusal for a key that has had another value since the preview, but was not seen free. */

@@ -2,18 +2,18 @@
 
 import { AppError, type HolderClient, type LockDetail } from "@/lib/contract";
 import { parseToken } from "@/lib/engine/redis";
-import { type LockValue, readTopology, type ValueScope } from "@/lib/locks";
+import { readTopology } from "@/lib/locks";
 import type { KeyReading, Master } from "@/lib/masters";
 import {
-  classifyValue,
   compareAndDelete,
   type Identity,
   isHelperKey,
+  isUniqueToken,
   NUMBER_LAYOUT_ID,
   type ReleaseRecipe,
 } from "@/lib/masters/layouts";
 import type { ActionContext } from "../context";
-import { createNoOldKeyError, createNotHeldError, type NodeRead, readNodes } from "./read-nodes";
+import { createNoOldKeyError, createNotHeldError, isNumeric, type NodeRead, readNodes } from "./read-nodes";
 import type { RemovalRequest } from "./request";
 
 const READING_AGE_MS_MAX = 100;
@@ -45,7 +45,12 @@ export interface Target {
   /** Its client locks on one server, not on a majority. */
   readonly isOneServer: boolean;
   readonly identity: Identity | null;
-  readonly scope: ValueScope;
+  /** The value is the token of a known client of this engine, which no later hold can have. */
+  readonly isEngineToken: boolean;
+  /** The value names a holder, unlike a constant such as `1`. */
+  readonly isToken: boolean;
+  /** The value is a number that was seen to change while the key stayed. */
+  readonly isCounter: boolean;
   /** The value is a number, and only a rule calls it a lock. */
   readonly isNumber: boolean;
   /** The console's assessment of the resource. In a split, its holder may have another token. */
@@ -111,7 +116,6 @@ export async function readTarget(context: ActionContext, request: RemovalRequest
     detail.holder?.fingerprint === fingerprint
       ? detail.holder
       : await context.cluster.inventory.lookup.findHolder(resource, fingerprint);
-  const scope = context.cluster.inventory.values.find(toLockValue(key, identity, fingerprint), holder?.client != null);
   return {
     resource,
     fingerprint,
@@ -121,7 +125,9 @@ export async function readTarget(context: ActionContext, request: RemovalRequest
     swappable: isSwappable ? Buffer.from(key.value ?? "", "latin1") : null,
     isOneServer: identity?.recognition.locksOn === "one_server",
     identity,
-    scope,
+    isEngineToken: parseToken(key.value ?? "") !== null && holder?.client != null,
+    isToken: isUniqueToken(identity?.owner ?? key.value ?? "", identity?.recognition.id),
+    isCounter: isNumeric(key) && detail.notFreeSince !== undefined,
     isNumber,
     detail,
     earlyExpiries,
@@ -135,7 +141,7 @@ export async function readExpiries(
   early?: EarlyExpiries,
 ): Promise<Expiries> {
   const expiries = new Map<Master, number>();
-  const nodes = target.scope === "engine" && !oldKeysOnly ? [] : target.nodes.filter(({ hasTarget }) => hasTarget);
+  const nodes = target.isEngineToken && !oldKeysOnly ? [] : target.nodes.filter(({ hasTarget }) => hasTarget);
   await Promise.all(
     nodes.map(async ({ master }) => {
       const time = (await early?.get(master)) ?? (await master.readExpiry?.(target.resource));
@@ -183,15 +189,4 @@ function requireReleaseRecipe(key: KeyReading, identity: Identity | null): Relea
   const release = identity?.release() ?? compareAndDelete(key.resource, key.value ?? "");
   if (release.kind === "refused") throw new AppError("layout_refused", release.reason);
   return release.recipe;
-}
-
-function toLockValue({ value }: KeyReading, identity: Identity | null, fingerprint: string): LockValue {
-  const recognition = identity?.recognition ?? null;
-  return {
-    fingerprint,
-    recognition,
-    valueKind: classifyValue(value, recognition?.id),
-    clientTag: parseToken(value ?? ""),
-    owner: identity?.owner ?? value ?? "",
-  };
 }

@@ -6,7 +6,7 @@ import { AppError } from "@/lib/contract";
 import type { KeyReading } from "@/lib/masters";
 import type { ReleaseRecipe } from "@/lib/masters/layouts";
 import type { ActionContext } from "../context";
-import { type ApplyAnswer, toGuard } from "./change-nodes";
+import type { ApplyAnswer, Guard } from "./change-nodes";
 import { readNode } from "./read-nodes";
 import type { TargetNode } from "./read-target";
 import type { VerifiedTarget } from "./verify-target";
@@ -14,13 +14,14 @@ import type { VerifiedTarget } from "./verify-target";
 const WAIT_MS_MAX = 8000;
 const CHECK_EVERY_MS = 5;
 
-const IN_USE = `The lock's thread was working under it throughout the last ${WAIT_MS_MAX / 1000}s. Nothing was changed. Check whether it makes progress before you try again.`;
+const IN_USE = `The lock's thread was working under it throughout the last ${WAIT_MS_MAX / 1000}s. Nothing was changed. Check whether it makes progress. To delete it all the same, confirm again without this wait (atOnce: true, or --at-once).`;
 
 /** @throws AppError lock_changed if the count on a single server does not come to rest in time */
 export async function releaseAtRest(
   context: ActionContext,
   lock: VerifiedTarget,
   node: TargetNode,
+  guard: Guard,
 ): Promise<ApplyAnswer> {
   const { master, recipe } = node;
   const findCount = () => context.cluster.inventory.keys.findCyclingCount(master.id, lock.resource);
@@ -32,8 +33,7 @@ export async function releaseAtRest(
     const { key } = await readNode(context, master, lock.resource);
     if (key === null) return { kind: "changed" };
     const { keys } = context.cluster.inventory;
-    const guard = toGuard(lock, node, await lock.check.decideAgain(node));
-    if (guard === null) return { kind: "changed" };
+    if (!(await lock.check.mayStillChange(node, true))) return { kind: "changed" };
     // Once the trace has passed the reading, an unchanged count is the one that was read.
     if (!(await keys.catchUpOnTrace(master.id, lock.resource)) || findCount()?.changedAt !== before.changedAt) continue;
     const answer = await master.releaseLock(

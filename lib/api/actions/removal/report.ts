@@ -10,7 +10,7 @@ import { type Cautions, describeCautions, findDataWarning, findDoubt } from "./c
 import type { TargetNode } from "./read-target";
 import type { RemovalRequest } from "./request";
 import { describeSituation, type SituationFacts } from "./situation";
-import type { VerifiedTarget } from "./verify-target";
+import type { CheckedTarget, VerifiedTarget } from "./verify-target";
 
 /** The part of a report that describes the lock before the change. */
 export interface StateBefore {
@@ -29,18 +29,18 @@ export function captureStateBefore(
   verb: SituationFacts["verb"],
 ): StateBefore {
   return {
-    situation: request.dryRun ? describeSituation(toSituationFacts(context, target, verb)) : undefined,
+    situation: request.dryRun ? describeTarget(context, target, verb) : undefined,
     cautions: describeCautions(context, request, target),
     oldHolderMayActForMs: oldHolderMayActForMs(context, target),
     auditToken: auditToken(target, context.cluster.wallClock()),
   };
 }
 
-function toSituationFacts(
+export function describeTarget(
   { cluster }: ActionContext,
-  target: VerifiedTarget,
+  target: CheckedTarget,
   verb: SituationFacts["verb"],
-): SituationFacts {
+): RemovalSituation {
   const { fingerprint, detail, client, isOneServer, counted, selected, ages, identity } = target;
   const nodes = ages.keys.flatMap((key) => {
     const node = counted.find(({ master }) => master.id === key.node);
@@ -52,7 +52,8 @@ function toSituationFacts(
   const dataWarning = findDataWarning(target);
   const clientSilenceMs =
     client === null ? Number.POSITIVE_INFINITY : cluster.inventory.clients.measureSilenceMs(client.id);
-  return { verb, fingerprint, lock: detail, client, clientSilenceMs, dataWarning, isOneServer, isMarker, nodes, ages };
+  const facts = { verb, fingerprint, client, clientSilenceMs, dataWarning, isOneServer, isMarker, nodes, ages };
+  return describeSituation({ ...facts, lock: detail });
 }
 
 /**
@@ -93,7 +94,7 @@ function remainingOf({ reading }: TargetNode): number {
 function auditToken(target: VerifiedTarget, now: number): StateBefore["auditToken"] {
   const end = Math.round(now + findLongestTtlMs(target));
   const expiresAt = Number.isFinite(end) ? end : null;
-  const isToken = target.scope !== "constant" && findDoubt(target) === null;
+  const isToken = target.isToken && findDoubt(target) === null;
   return isToken ? { tokenExpiresAt: expiresAt } : { keyExpiresAt: expiresAt };
 }
 

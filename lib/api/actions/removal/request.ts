@@ -4,7 +4,7 @@ import type { AuditEntry, LockStatusKind } from "@/lib/contract";
 export interface RemovalRequest {
   readonly resource: string;
   readonly fingerprint: string;
-  /** The expiry times from the preview, or "any" to ignore them. */
+  /** The expiry times from the preview, or "any" to accept an active holder. */
   readonly expiry?: string;
   /** From the preview. */
   readonly holdId?: string;
@@ -22,6 +22,8 @@ export interface RemovalRequest {
   readonly includeClosed?: boolean;
   /** Accepts a number that only a rule calls a lock. Only a force-expire of one lock does. */
   readonly allowsNumber?: boolean;
+  /** Deletes a reentrant lock without waiting for its lowest count. */
+  readonly atOnce?: boolean | undefined;
   readonly isRevoke?: boolean;
   /** When it began to wait for the earlier removals of its lock, in monotonic milliseconds. */
   readonly receivedAt?: number;

@@ -2,7 +2,6 @@
 
 import { sleep } from "@/lib/engine/core";
 import { isOneOf, NO_TTL } from "@/lib/locks";
-import type { Master } from "@/lib/masters";
 import type { ActionContext } from "../context";
 import { CLOCK_ERROR_MS, readClock } from "./hold-check";
 import { findExpiry } from "./key-ages";
@@ -15,8 +14,6 @@ const TTL_ERROR_MS = 20;
 export interface Preview {
   readonly target: Target;
   readonly expiries: Expiries;
-  /** The nodes on which each change of the key will be seen. */
-  readonly watched: readonly Master[];
   /** The watch vouches for the hold from this monotonic time on. */
   readonly since: number;
 }
@@ -29,7 +26,7 @@ export async function startPreview(context: ActionContext, request: RemovalReque
   const { keys, clock } = context.cluster.inventory;
   const readFrom = clock.now();
   const target = await readTarget(context, request);
-  const { resource, scope } = target;
+  const { resource, isEngineToken } = target;
   const nodes = target.nodes.filter(({ hasTarget }) => hasTarget);
   const watched = await keys.watchKey(
     resource,
@@ -43,7 +40,7 @@ export async function startPreview(context: ActionContext, request: RemovalReque
   const isUnchanged = async (node: TargetNode): Promise<boolean> => {
     const { master, sentAt, readAt } = node;
     const time = expiries.get(master);
-    if (keys.findKnownFate(master.id, resource, readFrom) !== undefined) return false;
+    if (keys.findKeyWatch(master.id, resource, readFrom) !== "none") return false;
     const earlier = last?.expiries.get(master) ?? (await target.earlyExpiries.get(master));
     // A node that has told an expiry, and now tells none, may have been between two holds.
     if (time === undefined) return earlier == null;
@@ -53,18 +50,12 @@ export async function startPreview(context: ActionContext, request: RemovalReque
     const end = findExpiry(node) + readClock(context, master, resource) - clock.now();
     return time === NO_TTL ? !Number.isFinite(end) : isOneOf(time, [end], readAt - sentAt + TTL_ERROR_MS);
   };
-  const preview = { target, watched, since, expiries };
-  if (scope === "engine") return preview;
+  const preview = { target, since, expiries };
+  if (isEngineToken) return preview;
   const unchanged = await Promise.all(nodes.map(isUnchanged));
   if (unchanged.every(Boolean)) return preview;
   if (last === undefined) return startPreview(context, request, preview);
   const certain = new Map(expiries);
-  for (const { master } of nodes.filter((_, index) => !unchanged[index])) {
-    certain.delete(master);
-    if (scope !== "unique") continue;
-    // Without an expiry, a process that lacks the watch would go by the value alone. One from the first attempt is no later hold's.
-    const earlier = last.expiries.get(master) ?? (await last.target.earlyExpiries.get(master));
-    if (earlier != null) certain.set(master, earlier);
-  }
+  for (const { master } of nodes.filter((_, index) => !unchanged[index])) certain.delete(master);
   return { ...preview, since: readFrom, expiries: certain };
 }

@@ -1,6 +1,6 @@
 // What the audit entry of a force-expire stores of each key, so that finishing it can decide that key again.
 
-import { EXPIRY_SPREAD_MS, isOneOf, NO_TTL, type StoredRecord } from "@/lib/locks";
+import { NO_TTL, type StoredRecord } from "@/lib/locks";
 import type { ActionContext } from "../context";
 import type { NodeResult } from "./answer";
 import { readClock } from "./hold-check";
@@ -35,7 +35,7 @@ export function listStoredRecords(
   return { records, expiries: expiries.map((time) => (Number.isFinite(time) ? Math.round(time) : null)) };
 }
 
-/** The preview's record, unless the decision accepted a renewal or saw the hold end. `at` is monotonic here. */
+/** The preview's record, unless the operator accepted a renewal, or the hold was seen to end. */
 function findLatestRecord(
   context: ActionContext,
   { check, resource, fingerprint }: VerifiedTarget,
@@ -44,21 +44,14 @@ function findLatestRecord(
   const key = check.keys.get(node.master);
   const record = check.findRecord(node);
   const at = check.since;
-  const isTargeted = key !== undefined && key.decision.kind !== "keep";
-  if (isTargeted && key.expiresAt !== null) return { kind: "shown", expiresAt: key.expiresAt, at: key.at };
-  if (isTargeted && node.hasTarget && key.decision.kind === "value") return { kind: "shown", at: key.at };
-  if (!isTargeted && (record.kind === "spared" || key?.watch === "ended")) return { kind: "spared", at };
-  const { keys, clock } = context.cluster.inventory;
-  const findReading = (before: number) => {
-    const earlier = keys.findEarlierExpiry(node.master.id, resource, fingerprint, before);
-    if (earlier === null) return null;
-    const expiresAt = Math.round(readClock(context, node.master, resource) + earlier.expiresAt - clock.now());
-    return { kind: "unread", expiresAt, errorMs: Math.ceil(earlier.errorMs), at: before } as const;
-  };
-  // The node's last reading may show a renewal that the other nodes prove to be this hold's.
-  const last = record.kind === "shown" && !node.hasTarget && key ? findReading(key.at) : null;
-  if (last !== null && isOneOf(last.expiresAt, key?.quorum?.renewedTo ?? [], EXPIRY_SPREAD_MS)) return last;
+  if (key !== undefined && key.decision.kind !== "keep" && node.hasTarget)
+    return { kind: "shown", expiresAt: key.expiresAt ?? undefined, at: node.sentAt };
+  if (record.kind === "spared" || key?.watch === "ended") return { kind: "spared", at };
   if (record.kind === "shown" && record.expiries.length <= 1)
     return { kind: "shown", expiresAt: record.expiries[0], at };
-  return findReading(at) ?? { kind: "unread", at };
+  const { keys, clock } = context.cluster.inventory;
+  const earlier = keys.findEarlierExpiry(node.master.id, resource, fingerprint, at);
+  if (earlier === null) return { kind: "unread", at };
+  const expiresAt = Math.round(readClock(context, node.master, resource) + earlier.expiresAt - clock.now());
+  return { kind: "unread", expiresAt, errorMs: Math.ceil(earlier.errorMs), at };
 }

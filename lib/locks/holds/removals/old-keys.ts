@@ -1,4 +1,4 @@
-// Finds the keys that a force-expire should have deleted, by giving its stored records to `decideKey`. Times are
+// Finds the keys that a force-expire should have deleted, by its stored records. Times are
 // monotonic milliseconds.
 //
 // - A force-expire *missed* a node that it selected, and on which the key may have stayed.
@@ -10,16 +10,20 @@
 // end 10:30. At 10:00 a force-expire clears b to e, and misses a, which is down.
 
 import { quorumOf } from "@/lib/engine/core";
+import { EXPIRY_TOLERANCE_MS } from "@/lib/masters";
 import type { ViewContext } from "../../observe/context";
 import { earliestEnd, type NodeKeyState } from "../../observe/mirror/key-state";
 import type { HoldState } from "../state";
-import { decideKey, type KeyDecision, type KeyRecord, NO_TTL, SAME_END_MS } from "./key-decision";
+import { EXPIRY_SPREAD_MS, isFixedEnd, isOneOf, type KeyDecision, NO_TTL } from "./key-decision";
 import type { TokenRemoval } from "./operator-actions";
 
 /** Covers round trips and clock differences between two readings of one expiry. */
 export const EXPIRY_READING_ERROR_MS = 1000;
 /** The error of the estimate of a node's clock. */
 export const NODE_CLOCK_ERROR_MS = 50;
+
+/** A key of another hold has the same end if it expires within this time. */
+const SAME_END_MS = 100;
 
 /** What one node has now. */
 export interface ReadKey {
@@ -96,7 +100,7 @@ export function classifyKeys(
     );
     for (const removal of own) {
       const decision = decideAgain(key, removal, keys, own);
-      if (decision !== null && decision.kind !== "keep") return { ...key, age: "old", unfinished: removal, decision };
+      if (decision !== null) return { ...key, age: "old", unfinished: removal, decision };
     }
     const unfinished = findUnfinished(own, key, now);
     return { ...key, age: before !== undefined && unfinished === undefined ? "newer" : "unknown", unfinished };
@@ -170,32 +174,35 @@ function isWrittenSince({ node, writtenAt, rewrittenAt, foundAt, startedAt }: Re
   return writtenAt > Math.max(findRecord(removal, node)?.at ?? removal.at, undoneUntil);
 }
 
-/** @returns null if the force-expire was not aimed at this node */
+/** How a finish deletes the key; null unless the force-expire was aimed at this very key. It accepts no renewal. */
 function decideAgain(
   key: ReadKey,
   removal: TokenRemoval,
   keys: readonly ReadKey[],
   own: readonly TokenRemoval[],
 ): KeyDecision | null {
-  const stored = findRecord(removal, key.node);
-  if (stored === undefined || removal.oldKeysOnly) return null;
   const toNodeTime = (time: number): number => (Number.isFinite(time) ? time + key.clockOffsetMs : NO_TTL);
-  const { kind, expiresAt, errorMs = 0 } = stored;
-  let record: KeyRecord = { kind: "shown", expiries: expiresAt === undefined ? [] : [expiresAt] };
-  if (kind === "unread") record = { kind, earlier: expiresAt === undefined ? undefined : { expiresAt, errorMs } };
+  const record = findRecord(removal, key.node);
+  const expiresAt = key.exactExpiry === undefined ? toNodeTime(key.expiresAt) : key.exactExpiry;
+  if (record === undefined || removal.oldKeysOnly || expiresAt === null) return null;
+  const old: KeyDecision = { kind: "expiry", expiries: [expiresAt] };
+  const shown = removal.expiries.map(toNodeTime);
+  if (isRemovedEngineToken(key, removal)) {
+    if (expiresAt === NO_TTL) return { kind: "value" };
+    const latest = Math.max(...shown, (record.kind === "unread" && record.expiresAt) || NO_TTL);
+    return shown.includes(NO_TTL) || expiresAt <= latest + EXPIRY_SPREAD_MS ? old : null;
+  }
   // A key was kept because it may have been a later hold's.
-  if (kind === "spared" || findResult(removal, key.node)?.isKept) record = { kind: "spared" };
-  return decideKey({
-    request: "finish",
-    scope: isRemovedEngineToken(key, removal) ? "engine" : "reusable",
-    record,
-    expiresAt: key.exactExpiry === undefined ? toNodeTime(key.expiresAt) : key.exactExpiry,
-    errorMs: key.exactExpiry === undefined ? key.errorMs + NODE_CLOCK_ERROR_MS : 0,
-    watch: isWrittenSince(key, removal) ? "rewritten" : "none",
-    shown: removal.expiries.map(toNodeTime),
-    quorum: null,
-    hasLaterHold: mayBeLaterHold(key, removal, keys, own),
-  });
+  if (record.kind === "spared" || findResult(removal, key.node)?.isKept || expiresAt === NO_TTL) return null;
+  if (isWrittenSince(key, removal) || mayBeLaterHold(key, removal, keys, own)) return null;
+  // A reading that comes from a TTL can offer a removal, but not decide one.
+  const errorMs = EXPIRY_TOLERANCE_MS + (key.exactExpiry === undefined ? key.errorMs + NODE_CLOCK_ERROR_MS : 0);
+  if (record.expiresAt !== undefined)
+    return isOneOf(expiresAt, [record.expiresAt], errorMs + (record.errorMs ?? 0)) ? old : null;
+  // Without a reading of its own, the key must have the very end that another node showed.
+  const others = removal.records.flatMap((each) => (each.kind === "shown" ? (each.expiresAt ?? []) : []));
+  const ends = others.filter((time) => !isFixedEnd(time));
+  return record.kind === "unread" && isOneOf(expiresAt, ends, errorMs) ? old : null;
 }
 
 /**
