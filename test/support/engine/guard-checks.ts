@@ -77,6 +77,8 @@ export function findBrokenRule(attempt: TrueAttempt): string | null {
   const { process, heard, pending, startedAt, ttlMs, isTakeover } = attempt;
   const [granted, quorum] = [heard.filter(isGrant), quorumOf(process)];
   if (granted.length < quorum) return "no quorum granted";
+  if (granted.some(({ at, marker }) => at < marker.restartedAt + GRACE_MS - slack(GRACE_MS)))
+    return "a node was in its grace period";
   if (granted.filter(({ marker }) => !hadRecentLoss(marker, attempt)).length >= quorum) return null;
   const others = [...heard.filter(isRefusal).map(({ marker }) => marker.id), ...pending.map(({ knownId }) => knownId)];
   const usable = granted.filter(
@@ -227,7 +229,8 @@ export function mustHeal(hold: Hold, from: number, until: number): boolean {
       until,
     ) &&
     lossesIn(node.target, startedAt, until).every((loss) => isRestart(loss) && loss.at === from && loss.after === null);
-  return hold.from < from && hold.detachedAt > until && process.nodes.every(isCalm);
+  const wasTaken = hold.votes.some(({ kind, at }) => kind === "refused" && at >= from);
+  return !wasTaken && hold.from < from && hold.detachedAt > until && process.nodes.every(isCalm);
 }
 
 /** Why a reclaim must not have written this key; null if it was allowed to. */

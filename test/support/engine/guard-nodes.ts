@@ -1,6 +1,6 @@
 // The test double's nodes in the guard mode auto, with every kind of loss and a record of what really happened.
 
-import { asFingerprint, type Clock, type Marker, nodeId } from "@/lib/engine/core";
+import { asFingerprint, asToken, type Clock, type Marker, nodeId } from "@/lib/engine/core";
 import { type SimulatedKey, SimulatedServer, type VirtualClock } from "@/lib/engine/testing";
 import { GuardedNode, type GuardedRequest } from "@/lib/engine/testing/simulated-guard";
 import { NEVER, type StoredMarker, shiftTimes } from "@/lib/engine/testing/simulated-marker";
@@ -115,6 +115,15 @@ export class GuardedServer {
       store.marker = marker;
     });
     this.server.start();
+  }
+
+  /** As if a snapshot had brought back a fair queue, whose second waiter now leaves: a free key goes to the first. */
+  handOver(): void {
+    const { store } = this.server;
+    const place = { waiter: "first", since: 0, round: 1, aliveForMs: 1000, handOverMs: 1000 };
+    store.queues.join(RESOURCE, asToken("first"), place, store.now());
+    const queue = { waiter: "second", round: 1 };
+    store.release({ resources: [RESOURCE], token: asToken("second"), queue, keepTryingForMs: 0 });
   }
 
   /** To be called for each request that has read the marker. */

@@ -262,6 +262,7 @@ export class GuardWorld {
     };
     this.#clock.schedule(isDeletedFirst ? this.#below(3000) : 0, strike);
     if (this.#chance(0.25)) this.#clock.schedule(this.#below(4000), strike);
+    if (this.#chance(0.2)) this.#clock.schedule(6000 + this.#below(2000), strike);
   }
 
   #inflict(
@@ -323,6 +324,7 @@ export class GuardWorld {
 
   #restart(target: GuardedServer, kind: Restart): void {
     target.start(kind);
+    if (this.#settings.fair && kind === "stale" && this.#chance(0.5)) target.handOver();
     for (const { nodes } of this.#processes) this.#reconnect(nodes[this.#servers.indexOf(target)] as RecordingNode);
     const from = this.#clock.now();
     this.#clock.schedule(1500, () => {
