@@ -24,6 +24,8 @@ const NEVER = Number.NEGATIVE_INFINITY;
 
 type Vote = MarkedVote | Pending;
 
+const RESTARTED: Vote = { kind: "unreachable", reason: "it restarted after its vote" };
+
 /** What a decision needs besides the votes. */
 export interface GrantRequest {
   readonly quorum: number;
@@ -45,7 +47,8 @@ export interface GrantRequest {
 export type Grant = "won" | "open" | "held" | "unreachable" | "contested" | "waiting";
 
 /** @param votes one for each configured node */
-export function decideGrant(votes: readonly Vote[], request: GrantRequest): Grant {
+export function decideGrant(given: readonly Vote[], request: GrantRequest): Grant {
+  const votes = dropLostGrants(given, request);
   let granted = 0;
   let free = 0;
   let refused = 0;
@@ -98,7 +101,8 @@ export function findLossTime({ restartedAt, flushedAt, evictedAt }: Marker): num
 }
 
 /** The votes as a caller sees them: without markers, and with a grant that did not count as `quarantined`. */
-export function explainVotes(votes: readonly Vote[], request: GrantRequest, grant: Grant): readonly Vote[] {
+export function explainVotes(given: readonly Vote[], request: GrantRequest, grant: Grant): readonly Vote[] {
+  const votes = dropLostGrants(given, request);
   const isSilent = votes.some(isSilence);
   return votes.map((vote) => {
     const marker = markerOf(vote);
@@ -147,6 +151,15 @@ function findCountTime(vote: Vote, votes: readonly Vote[], { quorum, ttlMs, star
     isQuorumEmptied ? marker.emptiedAt + longMs : NEVER,
     votes.some(isSilence) && !isQuorumNew ? Math.max(marker.restartedAt, marker.flushedAt) + longMs : NEVER,
   );
+}
+
+/** A node may restart while its grant waits for slower nodes. Nobody reclaims that key, since there is no holder yet. */
+function dropLostGrants(votes: readonly Vote[], request: GrantRequest): readonly Vote[] {
+  const isLost = (vote: Vote, index: number): boolean => {
+    const last = vote.kind === "granted" ? request.lastMarker?.(index) : undefined;
+    return last !== undefined && last.restartedAt > request.startedAt && last.run !== markerOf(vote)?.run;
+  };
+  return votes.some(isLost) ? votes.map((vote, index) => (isLost(vote, index) ? RESTARTED : vote)) : votes;
 }
 
 /** The nodes without the key that no refusal speaks against. Nodes with one loss ID have lost nothing that another has. */
