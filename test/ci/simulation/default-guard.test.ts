@@ -20,8 +20,10 @@ test("with no option set, the engine keeps its promise, orders its fences, and g
 describe("the simulation finds a missing rule", () => {
   for (const { name, edit, seed } of GUARD_MUTANTS) {
     test(name, async () => {
-      const { violations } = await (await loadStage([edit])).playGuardWorlds(seed, 1000, true);
-      expect(violations).not.toEqual([]);
+      const [violation = ""] = (await (await loadStage([edit])).playGuardWorlds(seed, 1000, true)).violations;
+      expect(violation).toMatch(/^seed /);
+      // Otherwise the schedule shows a fault that the engine has without the edit too.
+      expect((await playGuardWorlds(Number.parseInt(violation.slice("seed ".length), 10), 1)).violations).toEqual([]);
     });
   }
 });

@@ -251,7 +251,10 @@ export function findForbiddenReclaim(hold: Hold, reclaim: TrueVote): string | nu
     const isDeleted =
       losses.length > 0 && losses.every(({ kind, before }) => kind === "delete" && before === hold.token);
     const later = hold.votes.filter(
-      (vote) => isGrant(vote) && vote.sentAt >= (last?.sentAt ?? 0) && vote.readAt <= reclaim.sentAt,
+      (vote) =>
+        isGrant(vote) &&
+        vote.sentAt >= (checks.find(({ kind }) => kind !== "extended")?.sentAt ?? 0) &&
+        vote.readAt <= reclaim.sentAt,
     );
     // After an extension the key may have expired instead, and a quorum's confirmation decides.
     const isRefuted = hold.votes.some(({ verb }) => verb === "extend") && countServers(later) >= quorumOf(process);

@@ -260,7 +260,10 @@ export class GuardWorld {
       if (may("hang", 0.4)) for (const server of others) this.#inflict(server, "hang");
       else if (this.#chance(0.3)) for (const server of others) this.#inflict(server, "kept");
     };
-    this.#clock.schedule(isDeletedFirst ? this.#below(3000) : 0, strike);
+    // A holder that has continued and confirmed its lock must reclaim it again.
+    const pausedMs = count === this.#servers.length ? (holder.pauses.at(-1)?.until ?? 0) - this.#clock.now() : 0;
+    const delayMs = Math.round(pausedMs) === 4000 ? pausedMs + 1500 : 0;
+    this.#clock.schedule(isDeletedFirst ? this.#below(3000) : delayMs, strike);
     if (this.#chance(0.25)) this.#clock.schedule(this.#below(4000), strike);
     if (this.#chance(0.2)) this.#clock.schedule(6000 + this.#below(2000), strike);
   }
