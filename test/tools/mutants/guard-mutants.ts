@@ -26,8 +26,8 @@ export const GUARD_MUTANTS: readonly GuardMutant[] = [
     ["a first use needs no shared ID", "|| marker.id !== id ||", "||", 1],
     [
       "a first use does not wait for an unknown node",
-      "request.lastMarker?.(index)",
-      "votes.map(markerOf).find(Boolean)",
+      "request.lastMarker?.(index) : vote.marker",
+      "votes.map(markerOf).find(Boolean) : vote.marker",
       1,
     ],
     ["an emptied quorum grants", "isQuorumEmptied ? marker", "false ? marker", 2],
@@ -43,8 +43,7 @@ export const GUARD_MUTANTS: readonly GuardMutant[] = [
     ["old fence counters count", "(marker.hasFences || !isFenced)", "true", 21],
   ]),
   ...mutantsOf("core/lock-watch.ts", [
-    ["a holder does not check its keys", "count % 2 === 0 ?", "false ?", 1],
-    ["a holder does not check after a reconnect", "void this.check(engine, listHeld(engine))", "{}", 1168],
+    ["a holder does not check its keys", "isDue || node.isUrgent", "node.isUrgent", 1],
     ["a holder never stops", "confirmed.length < quorum", "false", 1],
     [
       "a silent node loses its last answer",
@@ -53,7 +52,7 @@ export const GUARD_MUTANTS: readonly GuardMutant[] = [
       1,
     ],
     ["a holder does not reclaim", "{ ttlMs, mayWrite,", "{ ttlMs, mayWrite: false,", 2],
-    ["an ended lock is reclaimed", "reclaims.filter(({ holding }) => holding.remaining() > 0)", "reclaims", 187],
+    ["an ended lock is reclaimed", "keys()].filter(({ holding }) => holding.remaining() > 0)", "keys()]", 216],
     ["a lock is reclaimed after a pause", "holding.confirmedAt >= this.#resumedAt &&", "", 31],
     ["a pause forbids reclaims for good", "holding.confirmedAt = Math.max(holding.confirmedAt, startedAt);", "", 200],
     ["a deleted lock is reclaimed", "&& !keys.some(({ isDeleted }) => isDeleted)", "", 28],
