@@ -12,7 +12,8 @@ import type { Topology } from "../observe/topology";
  */
 export function listUnprotectedLocks(store: LockStore, { statuses }: Topology, context: ViewContext): string[] {
   const { rows, holds } = store;
-  const distrusted = new Set([...statuses].flatMap(([node, status]) => (isDistrusted(status) ? node : [])));
+  const hasMarkers = statuses.values().some(({ marker }) => marker !== undefined);
+  const distrusted = new Set([...statuses].flatMap(([node, status]) => (isDistrusted(status, hasMarkers) ? node : [])));
   const unprotected = new Set(holds.reclaims.list());
   for (const { resource, states } of rows.all.values())
     if (lacksKey(states, distrusted, context.now)) unprotected.add(resource);
@@ -28,9 +29,10 @@ export function listUnprotectedLocks(store: LockStore, { statuses }: Topology, c
   return [...unprotected].sort();
 }
 
-function isDistrusted({ condition, marker }: MasterStatus): boolean {
+/** @param hasMarkers other nodes have one, so a missing marker is a loss that no engine client has noticed yet */
+function isDistrusted({ condition, marker }: MasterStatus, hasMarkers: boolean): boolean {
   if (condition === "quarantined" || condition === "config_mismatch") return true;
-  return marker !== undefined && findLossTime(marker) + RECENT_LOSS_MS > performance.now();
+  return marker === undefined ? hasMarkers : findLossTime(marker) + RECENT_LOSS_MS > performance.now();
 }
 
 function lacksKey(states: readonly NodeKeyState[], distrusted: ReadonlySet<string>, now: number): boolean {

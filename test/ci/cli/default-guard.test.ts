@@ -63,9 +63,13 @@ test("an emptied quorum is an outage for run, which names the wait, and nodes st
 
 test("a direct bootstrap is refused while only one node has an application's key", async () => {
   const { servers, application, run, runJob } = await setUp();
-  await application.acquire(["payroll"], 60_000);
+  (await application.acquire(["payroll"], 60_000)).detach();
+  await application.quit();
   for (const { client } of servers.slice(1)) await client.flushall();
+  const bootstrap = () => run(["bootstrap", "--no-lock-is-held", "--reason", "test"]);
+  const refusal = { code: 1, err: expect.stringContaining("(payroll)") };
+  expect(await bootstrap()).toMatchObject(refusal);
+  // The job records the loss in the markers.
   expect(await runJob()).toMatchObject({ code: 0 });
-  const { code, err } = await run(["bootstrap", "--no-lock-is-held", "--reason", "test"]);
-  expect([code, err]).toEqual([1, expect.stringContaining("(payroll)")]);
+  expect(await bootstrap()).toMatchObject(refusal);
 }, 120_000);

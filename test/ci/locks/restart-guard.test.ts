@@ -64,7 +64,8 @@ test.for([
     expect((await call("GET /causes", {})).causes.filter(({ kind, locks }) => kind !== "nodes" || locks > 0)).toEqual(
       [],
     );
-    expect(world.messages).toEqual([]);
+    // The node was really down for a moment.
+    expect(world.messages.filter(({ cause }) => cause !== "no_quorum" && cause !== "one_failure_away")).toEqual([]);
   },
 );
 
