@@ -13,12 +13,18 @@ import { TimeLeft } from "../ui/time-left";
 import { useAct } from "../ui/use-act";
 import { NodeText } from "./node-text";
 
+type LossesProps = {
+  readonly cluster: Timed<Cluster>;
+  /** Those whose loss is named. */
+  readonly nodes?: Cluster["nodes"];
+};
+
 /** The nodes' recent losses of keys, with a countdown while new locks wait. */
-export function RecentLosses({ cluster }: { readonly cluster: Timed<Cluster> }): ReactNode {
+export function RecentLosses({ cluster, nodes = cluster.nodes }: LossesProps): ReactNode {
   const wait = findGuardWait(cluster);
   return (
     <>
-      <NodeText>{describeRecentLosses(cluster)}</NodeText>
+      <NodeText>{describeRecentLosses({ nodes, n: cluster.n })}</NodeText>
       {wait && (
         <>
           {" "}
@@ -46,7 +52,9 @@ export function GuardNote({ cluster }: { readonly cluster: Timed<Cluster> }) {
       </Fold>
     );
   }
-  if (barred.length === 0 && !cluster.nodes.some(({ recentLoss }) => recentLoss)) return null;
+  // The page lists the faults, which name a loss already.
+  const unnamed = cluster.nodes.filter(({ recentLoss, faults }) => recentLoss && faults.length === 0);
+  if (barred.length + unnamed.length === 0 && findGuardWait(cluster) === undefined) return null;
   const longestMs = Math.max(...barred.map(({ quarantinedForMs }) => quarantinedForMs));
   return (
     <section
@@ -56,7 +64,7 @@ export function GuardNote({ cluster }: { readonly cluster: Timed<Cluster> }) {
       <ShieldAlert aria-hidden className="size-5 text-risk" />
       <p className="min-w-0 grow basis-64">
         {barred.length === 0 ? (
-          <RecentLosses cluster={cluster} />
+          <RecentLosses cluster={cluster} nodes={unnamed} />
         ) : (
           <>
             <b>

@@ -2,6 +2,7 @@ import {
   type Cluster,
   type ClusterNode,
   countOf,
+  describeRecentLosses,
   type LockDetail,
   labClientName,
   type RestartCheck,
@@ -115,6 +116,8 @@ function describeCluster(state: FreePlayState): Label {
   if (cluster.canLose < 0 && clusterStatus(cluster).locking !== "stopped") {
     return { text: "This console cannot acquire locks.", tone: "risk" };
   }
+  if (voting === n && clusterStatus(cluster).locking === "waiting")
+    return { text: `${describeRecentLosses(cluster)} New locks wait.`, tone: "risk" };
   if (n === 1)
     return canLose < 0
       ? { text: cluster.canLose < 0 ? "Node unavailable" : "Alice and Bob cannot reach the node", tone: "bad" }

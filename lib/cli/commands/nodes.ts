@@ -68,7 +68,9 @@ function describeCondition({ state, condition, replicaOf }: ClusterNode, { guard
 function describeLosses(cluster: Cluster): string {
   const wait = findGuardWait(cluster);
   const countdown = wait ? ` ${GUARD_WAIT} ${formatDuration(Math.ceil(wait.remainingMs / 1000) * 1000)}.` : "";
-  return describeRecentLosses(cluster) + countdown;
+  // A fault names the loss already.
+  const nodes = cluster.nodes.filter(({ faults }) => faults.length === 0);
+  return (describeRecentLosses({ nodes, n: cluster.n }) + countdown).trim();
 }
 
 function summarize(cluster: Cluster): string {
