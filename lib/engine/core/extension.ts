@@ -65,14 +65,17 @@ export async function extendOnce(engine: Engine, call: ExtendCall): Promise<Exte
 async function pollExtension(engine: Engine, call: ExtendCall, isCancelled: () => boolean): Promise<ExtendPoll> {
   const { holding } = call;
   let waitMs = quorumWaitMs(call.ttlMs);
-  let mayReclaim = holding !== null;
+  let checkedRuns: string | null = null;
   // Each node may have one stale connection.
   for (let restarts = 0; ; restarts += 1) {
     const poll = new ExtendPoll(engine, { ...call, ttlMs: coveringTtlMs(engine, call) }, isCancelled, waitMs).start();
     const decision = await poll.decision;
     if (decision === "extended" || isCancelled() || holding?.remaining() === 0) return poll;
+    // The poll after a check can meet a restart that the check did not.
+    const runs = engine.lockNodes.map(({ autoGuard }) => autoGuard?.marker?.run).join();
+    const mayReclaim = runs !== checkedRuns && restarts <= engine.nodes.length;
     if (holding !== null && mayReclaim && poll.mayHaveMetRestart) {
-      mayReclaim = false;
+      checkedRuns = runs;
       await engine.watch.check(holding);
       if (holding.remaining() === 0) return poll;
     } else if (decision === "unknown" && poll.mayStartOver && restarts < engine.nodes.length) {

@@ -478,8 +478,8 @@ end`;
 
 const EXTEND_KEYS_13 = `local function extendKeys(guard, keys, first, last, tokens, ttl)
   local token = string.match(tokens, '%Z*')
-  if token ~= tokens and guard.graceMs then return graceReply(guard) end
   local mismatch = findMismatch(keys, first, last, tokens)
+  if token ~= tokens and guard.graceMs and not (mismatch and mismatch[2]) then return graceReply(guard) end
   if mismatch then return mismatch end
   recordTtl(guard, tonumber(ttl))
   for index = first, last do

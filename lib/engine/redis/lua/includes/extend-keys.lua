@@ -8,9 +8,9 @@
 
 local function extendKeys(guard, keys, first, last, tokens, ttl)
   local token = string.match(tokens, '%Z*')
-  -- A takeover must not get a key before the holder that has already taken it over can reclaim it.
-  if token ~= tokens and guard.graceMs then return graceReply(guard) end
   local mismatch = findMismatch(keys, first, last, tokens)
+  -- A takeover must not get a key before the holder that has already taken it over can reclaim it.
+  if token ~= tokens and guard.graceMs and not (mismatch and mismatch[2]) then return graceReply(guard) end
   if mismatch then return mismatch end
   recordTtl(guard, tonumber(ttl))
   for index = first, last do
