@@ -77,6 +77,8 @@ export function findBrokenRule(attempt: TrueAttempt): string | null {
   const { process, heard, pending, startedAt, ttlMs, isTakeover } = attempt;
   const [granted, quorum] = [heard.filter(isGrant), quorumOf(process)];
   if (granted.length < quorum) return "no quorum granted";
+  if (granted.some(({ at, marker }) => at < marker.restartedAt + GRACE_MS - slack(GRACE_MS)))
+    return "a node was in its grace period";
   if (granted.filter(({ marker }) => !hadRecentLoss(marker, attempt)).length >= quorum) return null;
   const others = [...heard.filter(isRefusal).map(({ marker }) => marker.id), ...pending.map(({ knownId }) => knownId)];
   const usable = granted.filter(
@@ -227,7 +229,8 @@ export function mustHeal(hold: Hold, from: number, until: number): boolean {
       until,
     ) &&
     lossesIn(node.target, startedAt, until).every((loss) => isRestart(loss) && loss.at === from && loss.after === null);
-  return hold.from < from && hold.detachedAt > until && process.nodes.every(isCalm);
+  const wasTaken = hold.votes.some(({ kind, at }) => kind === "refused" && at >= from);
+  return !wasTaken && hold.from < from && hold.detachedAt > until && process.nodes.every(isCalm);
 }
 
 /** Why a reclaim must not have written this key; null if it was allowed to. */
@@ -248,7 +251,10 @@ export function findForbiddenReclaim(hold: Hold, reclaim: TrueVote): string | nu
     const isDeleted =
       losses.length > 0 && losses.every(({ kind, before }) => kind === "delete" && before === hold.token);
     const later = hold.votes.filter(
-      (vote) => isGrant(vote) && vote.sentAt >= (last?.sentAt ?? 0) && vote.readAt <= reclaim.sentAt,
+      (vote) =>
+        isGrant(vote) &&
+        vote.sentAt >= (checks.find(({ kind }) => kind !== "extended")?.sentAt ?? 0) &&
+        vote.readAt <= reclaim.sentAt,
     );
     // After an extension the key may have expired instead, and a quorum's confirmation decides.
     const isRefuted = hold.votes.some(({ verb }) => verb === "extend") && countServers(later) >= quorumOf(process);

@@ -260,8 +260,12 @@ export class GuardWorld {
       if (may("hang", 0.4)) for (const server of others) this.#inflict(server, "hang");
       else if (this.#chance(0.3)) for (const server of others) this.#inflict(server, "kept");
     };
-    this.#clock.schedule(isDeletedFirst ? this.#below(3000) : 0, strike);
+    // A holder that has continued and confirmed its lock must reclaim it again.
+    const pausedMs = count === this.#servers.length ? (holder.pauses.at(-1)?.until ?? 0) - this.#clock.now() : 0;
+    const delayMs = Math.round(pausedMs) === 4000 ? pausedMs + 1500 : 0;
+    this.#clock.schedule(isDeletedFirst ? this.#below(3000) : delayMs, strike);
     if (this.#chance(0.25)) this.#clock.schedule(this.#below(4000), strike);
+    if (this.#chance(0.2)) this.#clock.schedule(6000 + this.#below(2000), strike);
   }
 
   #inflict(
@@ -323,6 +327,7 @@ export class GuardWorld {
 
   #restart(target: GuardedServer, kind: Restart): void {
     target.start(kind);
+    if (this.#settings.fair && kind === "stale" && this.#chance(0.5)) target.handOver();
     for (const { nodes } of this.#processes) this.#reconnect(nodes[this.#servers.indexOf(target)] as RecordingNode);
     const from = this.#clock.now();
     this.#clock.schedule(1500, () => {
