@@ -14,15 +14,12 @@ export { findHarm } from "./diagnose/waits/trace-harms";
 export { deriveHolderMarks } from "./holds/holders/holder-marks";
 export {
   decideKey,
-  EXPIRY_SPREAD_MS,
   isOneOf,
   type KeyDecision,
   type KeyFacts,
   type KeyRecord,
   type KeyWatch,
   NO_TTL,
-  provesSameHold,
-  SAME_END_MS,
 } from "./holds/removals/key-decision";
 export { isRemovedEngineToken } from "./holds/removals/old-keys";
 export { entriesByLock, type StoredRecord } from "./holds/removals/operator-actions";
@@ -40,6 +37,7 @@ export type { KeyAges } from "./query/key-history";
 export { findDataKeys } from "./query/key-search/find-data-keys";
 export { searchKeys } from "./query/key-search/search-keys";
 export type { PageFeed, PageView } from "./query/page";
+export type { RemovedValue } from "./query/removed-values";
 export { Families } from "./recognize/families";
 export { mayProve, PROOFS, WRITTEN_ONCE } from "./recognize/proofs";
 export { isPatternWithin, LockRules } from "./recognize/rules";

@@ -130,7 +130,6 @@ export class Inventory {
   /** Starts reading. Resolves when every node was scanned, or after a short time: locks then appear as they are found. */
   async start(): Promise<void> {
     const { clock, isCliCommand } = this.#parts.options;
-    this.keys.watchesFrom = isCliCommand ? clock.now() : Number.NEGATIVE_INFINITY;
     if (!isCliCommand) void this.#parts.failures.settle("servers", this.servers.refresh());
     await waitAtMost(clock, FIRST_READING_MS_MAX, this.#loop.start());
     await waitAtMost(clock, SETTLE_MS_MAX, this.freshness.assess());

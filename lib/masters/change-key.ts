@@ -24,7 +24,12 @@ export async function changeKey<Sender, Reply>(change: KeyChange<Sender, Reply>)
   const { server, isUntouched } = change;
   if (isUntouched !== undefined) {
     // The guard's connection is new, so only a run ID can show where it leads.
-    const guarded = server?.runId ? await change.sendGuarded((runId) => runId === server.runId, () => isUntouched(true)) : null;
+    const guarded = server?.runId
+      ? await change.sendGuarded(
+          (runId) => runId === server.runId,
+          () => isUntouched(true),
+        )
+      : null;
     if (guarded !== null) return guarded;
     if (!(await isUntouched(false))) return { kind: "touched" };
   }

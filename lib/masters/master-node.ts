@@ -410,7 +410,10 @@ export class MasterNode extends VotingNode implements Master {
     return new Map(keys === 0 ? [] : [[0, keys]]);
   }
 
-  async releaseLock(recipe: ReleaseRecipe, isUntouched?: (isGuarded: boolean) => Promise<boolean>): Promise<ChangeAnswer> {
+  async releaseLock(
+    recipe: ReleaseRecipe,
+    isUntouched?: (isGuarded: boolean) => Promise<boolean>,
+  ): Promise<ChangeAnswer> {
     const isCluster = this.#cluster !== null;
     const scripted = isCluster ? limitToSlot(recipe) : recipe;
     if (scripted === null) return { kind: "error", reason: ACROSS_SLOTS };
@@ -462,6 +465,18 @@ export class MasterNode extends VotingNode implements Master {
     const args = [seen, replacement, ...(expiresAt === undefined ? [] : [expiresAt.join()])];
     return (await this.#change(resource, COMPARE_AND_SWAP, { keys: [keyArgument(resource)], args }, isUntouched))
       .answer;
+  }
+
+  async writeIfAbsent(resource: string, value: Buffer, ttlMs: number | null): Promise<ChangeAnswer> {
+    const send = this.#cluster?.send ?? this.#sendToReadServer;
+    const request = send("SET", keyArgument(resource), value, "NX", ...(ttlMs === null ? [] : ["PX", ttlMs]));
+    const reply = await withinLimit(request, this.limits.actionMs);
+    return reply.kind === "answer" ? { kind: reply.value === null ? "changed" : "done" } : readChange(reply).answer;
+  }
+
+  canGuard(resource: string): boolean {
+    const found = this.#cluster?.findShard(resource) ?? { server: this.#server, keyGuard: this.#keyGuard };
+    return found.server.hasRunId && !found.keyGuard.isRefused;
   }
 
   async readExpiry(resource: string): Promise<number | null> {

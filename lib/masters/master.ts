@@ -235,6 +235,8 @@ export interface Master extends LockNode {
   releaseLock(recipe: ReleaseRecipe, isUntouched?: (isGuarded: boolean) => Promise<boolean>): Promise<ChangeAnswer>;
   /** False if the key's server is known to allow no `WATCH`, or cannot be told from another by its run ID. */
   canGuard?(resource: string): boolean;
+  /** Writes a string. The answer is `changed` if the key exists. */
+  writeIfAbsent(resource: string, value: Buffer, ttlMs: number | null): Promise<ChangeAnswer>;
   /** Hands a free key to the first waiter for a fair lock, if there is one. To be called after a release that ignored the queue. */
   grantNextWaiter(resource: string): Promise<void>;
   /** Replaces the value if it still is exactly `seen`, in one atomic step. The remaining time stays. Otherwise as `releaseLock`. */

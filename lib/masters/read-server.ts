@@ -63,6 +63,11 @@ export class ReadServer implements InfoWatch {
     };
   }
 
+  /** Whether the last reading connection told a run ID. */
+  get hasRunId(): boolean {
+    return (this.#ofReads ?? this.#ofLocks).runId !== null;
+  }
+
   /** The server that the reading connection reaches, or reached last; null if it has never been open. */
   async identify(): Promise<ServerId | null> {
     const node = this.#node;

@@ -46,7 +46,7 @@ export function createPastLoader(
     record.restoreHolds(holds, learned && { ...learned, expectations });
     for (const { resource } of holds) loaded.add(resource);
     for (const { name } of expectations) loaded.add(name);
-    for (const action of ["lock.force_expired", "lock.revoked", "lock.traced"]) {
+    for (const action of ["lock.force_expired", "lock.revoked", "lock.restored", "lock.traced"]) {
       const entries = await audit.list({ action, from: wallClock() - PERIOD_MS, limit: ENTRIES_MAX });
       for (const entry of entries.toReversed()) record.noteAction(entry, true, isWanted);
     }

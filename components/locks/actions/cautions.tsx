@@ -9,7 +9,7 @@ type Answer = NonNullable<BulkReport["answer"]>;
 
 /** The warnings that a dialog adds to the situation. It always sends the hold ID, which prevents some. */
 export function listWarnings(answer: Answer): readonly string[] {
-  return listUnstatedWarnings(answer).flatMap(({ text, isPrevented }) => (isPrevented ? [] : text));
+  return listUnstatedWarnings(answer).map(({ text }) => text);
 }
 
 /** The situation already gives the state of a connection that has not closed. */

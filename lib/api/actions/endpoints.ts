@@ -36,6 +36,7 @@ import { bulkForceExpire, bulkRevoke } from "./removal/bulk";
 import { forceExpire } from "./removal/force-expire";
 import { requestRelease } from "./removal/request-release";
 import { revoke } from "./removal/revoke";
+import { undo } from "./removal/undo";
 import { listRules, previewRule, removeRule, saveRule } from "./rules/rules";
 import { readRunningTrace, stopRunningTrace } from "./traces/running-trace";
 import { checkTrace, trace, traceRefused } from "./traces/trace";
@@ -55,6 +56,7 @@ export const ENDPOINT_GROUPS = {
       forceExpireLock: forceExpire,
       bulkRevoke,
       revokeLock: revoke,
+      undoRemoval: undo,
       requestRelease,
       findKeys,
       listFamilies,

@@ -45,7 +45,13 @@ export const expirySchema = z
   .max(512)
   .regex(/^(any|(never|\d{1,16})(,(never|\d{1,16}))*)$/, 'the expiry that a dry run returned, or "any"')
   .optional()
-  .describe("The `expiry` of a dry run, or `any` to accept an active holder. Without a `holdId` that a console watches, `any` also accepts a later holder with this value.");
+  .describe(
+    "The `expiry` of a dry run, or `any` to accept an active holder. Without a `holdId` that a console watches, `any` also accepts a later holder with this value.",
+  );
+export const isLockSchema = z
+  .boolean()
+  .optional()
+  .describe("Confirms that a key is a lock. It is needed if a dry run returns `mayBeData`.");
 export const oldKeysOnlySchema = z
   .boolean()
   .optional()

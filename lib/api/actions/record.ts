@@ -10,6 +10,7 @@ export type ActionName =
   | "lock.lost"
   | "lock.force_expired"
   | "lock.revoked"
+  | "lock.restored"
   | "lock.release_requested"
   | "lock.traced"
   | "lock.value_read"

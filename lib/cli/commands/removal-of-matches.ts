@@ -1,4 +1,4 @@
-import { type Calls, parseHoldId } from "@/lib/api/actions";
+import type { Calls } from "@/lib/api/actions";
 import {
   applyPlan,
   BULK_ITEMS_MAX,
@@ -28,7 +28,6 @@ import {
   sendInBatches,
   splitExclusions,
   type Target,
-  UNVERIFIABLE_RISK,
 } from "@/lib/contract";
 import { type Arguments, EXIT, type Output, UsageError, type Values } from "../command";
 import { ask } from "../input/question";
@@ -74,10 +73,10 @@ export const MATCHES_OPTIONS = {
 } as const;
 
 /** These name one hold, or skip a safeguard that a search needs. */
-const SINGLE_OPTIONS = ["holder", "hold", "exact", "emergency", "old-keys-only", "only-nodes"];
+const SINGLE_OPTIONS = ["holder", "hold", "exact", "at-once", "emergency", "old-keys-only", "only-nodes"];
 
 const NAMES_MAX = 200;
-/** A longer preview ID is hard to copy. It grows with each hold whose value may repeat. */
+/** A longer preview ID is hard to copy. It grows with each hold of another library. */
 const SHORT_PREVIEW_ID_LENGTH = 200;
 const DONE = { "force-expire": "force-expired", revoke: "revoked" } as const;
 
@@ -97,11 +96,12 @@ export async function runRemovalOfMatches(verb: RemovalVerb, given: Arguments, s
   const search = { q: String(values.search ?? ""), ...readSearchOptions(values) };
   const found = await previewMatches(search, { list: (query) => session.call("GET /locks", { query }), send, signal });
   const choice = values["include-connected"] ? "connected" : values["include-closed"] ? "closed" : null;
-  const remedy = findWatchRemedy(values, session);
-  const plan = planMatches({ ...found, isUnwatched: remedy !== null }, included, choice, values.expiry === "any");
+  // The watch of a direct command ends with its process.
+  const isUnwatched = session.direct !== null && (reason === null || values.preview !== undefined);
+  const accepted = { activeHolders: values.expiry === "any", areLocks: values["is-lock"] === true };
+  const plan = planMatches({ ...found, isUnwatched }, included, choice, accepted);
   const { targets, statuses, closed, connected, skipped } = plan;
-  const mayRepeat = ({ resource }: Target): boolean => found.dryRuns.get(resource)?.answer?.mayRepeat === true;
-  const previewId = formatPreviewId(targets, mayRepeat);
+  const previewId = formatPreviewId(targets);
   const { excluded, otherCase, beyondLimit } = found;
   const matches = found.matches.length + beyondLimit;
   const preview = {
@@ -126,9 +126,9 @@ export async function runRemovalOfMatches(verb: RemovalVerb, given: Arguments, s
   else printPlan(verb, plan, found.dryRuns, notes, { ...output, print: output.note });
   const terms = findHistoryTerms(session, [search.q, ...splitExclusions(search.exclude ?? "")].join(" "));
   const limits = [
-    plan.unverifiable > 0 &&
-      values.expiry === undefined &&
-      `To include the holds that cannot be told from a later one, ${remedy === null ? "" : `${remedy}. Otherwise, `}add --expiry any. ${UNVERIFIABLE_RISK}`,
+    plan.active > 0 &&
+      `${countOf(plan.active, "hold")} may have an active holder, or a later holder with the same value. ${accepted.activeHolders ? "--expiry any accepts that." : "To accept that, add --expiry any."}`,
+    plan.mayBeData > 0 && !accepted.areLocks && "If you know that the keys which may be data are locks, add --is-lock.",
     describeUnknownHolders(found.rechecked),
     ...listClientNotes(session),
     terms.length > 0 && `Incomplete for ${terms.join(", ")}.`,
@@ -139,11 +139,11 @@ export async function runRemovalOfMatches(verb: RemovalVerb, given: Arguments, s
   for (const text of warnings) output.note(`Warning: ${plain(text)}`);
   const isIncomplete = (await reportGaps(session, output, !found.isScanComplete)) || beyondLimit > 0;
   if (reason === null) {
-    if (targets.length > 0) printNextCommand(verb, { targets, previewId, mayRepeat }, given, session);
+    if (targets.length > 0) printNextCommand(verb, { targets, previewId }, given, session);
     return isIncomplete ? EXIT.unknown : EXIT.done;
   }
 
-  const chosen = typeof values.preview === "string" ? applyPreviewId(values.preview, targets, mayRepeat) : targets;
+  const chosen = typeof values.preview === "string" ? applyPreviewId(values.preview, targets) : targets;
   if (chosen === null) output.note("The included holds are not those of --preview. Repeat the dry run.");
   if (chosen === null || targets.length === 0 || !(await isCountConfirmed(verb, targets.length, given, session))) {
     output.answer({ ...preview, items: [] }, () => output.print("Nothing was changed."));
@@ -158,47 +158,31 @@ export async function runRemovalOfMatches(verb: RemovalVerb, given: Arguments, s
     : EXIT.done;
 }
 
-/** What would keep the keys watched from the operator's preview until the action; null if nothing is missing. */
-function findWatchRemedy(values: Values, { direct }: Session): string | null {
-  const isDryRun = values["dry-run"] === true;
-  if (!isDryRun && values.yes !== true) return null;
-  // The watch of a direct command ends with its process.
-  if (direct !== null)
-    return "run this in a terminal without --dry-run or --yes, or with --url, so that their keys are watched";
-  return isDryRun || values.preview !== undefined ? null : "pass the --preview that --dry-run prints";
-}
-
 interface Previewed {
   readonly targets: readonly Target[];
   readonly previewId: string;
-  readonly mayRepeat: (target: Target) => boolean;
 }
 
 function printNextCommand(
   verb: RemovalVerb,
-  { targets, previewId, mayRepeat }: Previewed,
+  { targets, previewId }: Previewed,
   { values, output }: Arguments,
   session: Session,
 ): void {
   const formatCommand = (confirmation: Values): string => {
     const options: Values = { ...values, reason: values.reason ?? "confirmed after a dry run", ...confirmation };
-    const words = [...Object.keys(MATCHES_OPTIONS), "expiry", "reason", "yes"].flatMap((name): CommandWord[] => {
-      const value = options[name];
-      return typeof value === "string" ? [[`--${name}`, value]] : value ? [`--${name}`] : [];
-    });
+    const words = [...Object.keys(MATCHES_OPTIONS), "expiry", "is-lock", "reason", "yes"].flatMap(
+      (name): CommandWord[] => {
+        const value = options[name];
+        return typeof value === "string" ? [[`--${name}`, value]] : value ? [`--${name}`] : [];
+      },
+    );
     return session.formatCommand([verb, ...words]);
   };
   if (previewId.length > SHORT_PREVIEW_ID_LENGTH) {
     const interactive = formatCommand({ count: undefined, preview: undefined, yes: undefined });
     output.note(`To preview again and confirm in a terminal, run: ${interactive}`);
   }
-  const isChecked = ({ holdId = "" }: Target): boolean =>
-    !holdId.includes("never") || (session.direct === null && parseHoldId(holdId).isWatched);
-  const unchecked = targets.filter((target) => !mayRepeat(target) || !isChecked(target));
-  if (unchecked.length > 0)
-    output.note(
-      `Warning: for ${countOf(unchecked.length, "hold")}, the command below compares only the value. If the holder acquires again with the same value, it removes that later hold.`,
-    );
   const unattended = formatCommand({ count: String(targets.length), preview: previewId, yes: true });
   output.note(`To confirm this preview, run: ${unattended}`);
 }

@@ -1,10 +1,12 @@
-import type { ForceExpireAnswer, RevokeAnswer } from "@/lib/api/actions";
+import type { ActiveHolder, ForceExpireAnswer, RevokeAnswer } from "@/lib/api/actions";
 import {
   DRY_RUN,
+  describeActiveHolder,
   describeKeptKeys,
   labelNodeResult,
   listStillBlocked,
   listUnstatedWarnings,
+  lockWord,
   nameServer,
   resourceIdOf,
   summarizeConnection,
@@ -20,10 +22,10 @@ import type { Session } from "../session";
 import { createEmergencyCall, noteEmergencyAudit } from "../sessions/emergency";
 import {
   explainPartial,
-  hasExpiryMoved,
+  findDoubt,
   noteOtherKeys,
   readScope,
-  suggestAnyExpiry,
+  suggestNextCommand,
   suggestUnclearKeys,
 } from "../suggestions/other-keys";
 import { reasonOf } from "./nodes";
@@ -41,13 +43,14 @@ const options = {
   hold: {
     type: "string",
     takes: "ID",
-    help: "hold ID printed by --dry-run; refuses a hold that can be told apart from that one",
+    help: "hold ID printed by --dry-run; refuses a key that was written since",
   },
   expiry: {
     type: "string",
     takes: "VALUE",
-    help: "the expiry from --dry-run --json; any skips that check, or includes the matches of a search that cannot be checked, and can remove a new holder's lock",
+    help: "the expiry from --dry-run --json, or any to accept an active holder, which can be a new one",
   },
+  "is-lock": { type: "boolean", help: "confirm that a key which may be data is a lock" },
   reason: { type: "string", takes: "TEXT", help: "reason, for the audit log" },
   "dry-run": { type: "boolean", help: "preview the result without changing anything" },
   yes: { type: "boolean", help: "skip the confirmation" },
@@ -58,6 +61,7 @@ const options = {
 const forceExpireOptions = {
   "old-keys-only": { type: "boolean", help: "finish a force-expire: delete only the keys that it missed" },
   "only-nodes": { type: "string", takes: "NODES", help: "delete the key only on these nodes, such as b,c" },
+  "at-once": { type: "boolean", help: "do not wait for a reentrant lock's lowest count" },
   emergency: { type: "boolean", help: "act while the database is down; the audit entry waits in the data folder" },
 } as const;
 
@@ -98,10 +102,21 @@ function defineRemoval(
       const reason = isDryRun ? DRY_RUN.reason : reasonOf(values);
       let expiry = typeof values.expiry === "string" ? values.expiry : undefined;
       let holdId = typeof values.hold === "string" ? values.hold : undefined;
+      let isLock = values["is-lock"] === true || undefined;
+      let atOnce = values["at-once"] === true || undefined;
       const call = values.emergency === true ? createEmergencyCall(session) : session.call;
       const removal = { verb, resource, fingerprint, values };
       const act = (dryRun: boolean) => {
-        const body = { fingerprint, expiry, holdId, reason, dryRun, ...readScope(values) };
+        const body = {
+          fingerprint,
+          expiry,
+          holdId,
+          isLock,
+          reason,
+          dryRun,
+          ...(atOnce && { atOnce }),
+          ...readScope(values),
+        };
         return call(`POST /locks/{id}/${verb}`, { params: { id: resourceIdOf(resource) }, body, signal }).catch(
           (error) => {
             throw suggestUnclearKeys(removal, error, session);
@@ -109,12 +124,13 @@ function defineRemoval(
         );
       };
       const mustAsk = !isDryRun && values.yes !== true;
+      const confirm = (text: string): Promise<boolean> => isConfirmed(text, session.target, signal);
       const serversRead = session.direct?.cluster.inventory.servers.refresh();
       if (mustAsk || isDryRun) {
         await serversRead;
         let preview = await act(true);
-        if (mustAsk && preview.mayRepeat && holdId === undefined && session.direct !== null) {
-          // Only watching the key while the user decides tells a renewal from a new hold.
+        if (mustAsk && preview.expiry !== undefined && holdId === undefined && session.direct !== null) {
+          // A watch shows whether the key is written or released while the user decides.
           await session.direct.cluster.inventory.start();
           preview = await act(true);
         }
@@ -125,6 +141,7 @@ function defineRemoval(
           noteOtherKeys(removal, preview, session, output);
           if (preview.holdId !== undefined)
             output.note(`To confirm this preview, add: --holder ${fingerprint} --hold ${preview.holdId}`);
+          for (const line of listNeededOptions(preview, values, session)) output.note(line);
           return EXIT.done;
         }
         printAnswer(verb, preview, output);
@@ -132,7 +149,12 @@ function defineRemoval(
         noteOtherKeys(removal, preview, session, output);
         expiry ??= preview.expiry;
         holdId = preview.holdId;
-        if (!(await isConfirmed(question, session.target, signal))) return EXIT.refused;
+        if (preview.mayBeData && !isLock && !(await confirm("Do you know that this key is a lock?")))
+          return EXIT.refused;
+        isLock ??= preview.mayBeData && true;
+        if (preview.activeHolder && !(await confirm(askAbout(preview.activeHolder)))) return EXIT.refused;
+        if (preview.activeHolder) expiry = "any";
+        if (!(await confirm(question))) return EXIT.refused;
       }
       // If this dry run is refused, the action reports the refusal and records it in the audit log.
       const unconfirmed = mustAsk ? null : await act(true).catch(() => null);
@@ -141,25 +163,54 @@ function defineRemoval(
         printCautions({ ...unconfirmed, dryRun: false, serverFindings: undefined }, output);
       }
       const answer = await act(false).catch(async (error) => {
-        if (!hasExpiryMoved(error)) throw error;
-        if (!mustAsk) throw suggestAnyExpiry(removal, error, session);
-        output.note(error.message);
-        if (!(await isConfirmed("Force-expire it all the same?", session.target, signal))) return null;
-        expiry = "any";
+        if (!mustAsk) throw suggestNextCommand(removal, error, session);
+        const doubt = findDoubt(error);
+        if (doubt !== "active_holder" && doubt !== "working") throw error;
+        const isWorking = doubt === "working";
+        if (isWorking) output.note(error.message);
+        if (!(await confirm(isWorking ? "Delete it at once?" : askAbout(error.details.activeHolder)))) return null;
+        if (isWorking) atOnce = true;
+        else expiry = "any";
         return act(false);
       });
       if (answer === null) return EXIT.refused;
       output.answer(answer, () => printAnswer(verb, answer, output));
       // The preview cannot know of a failed wake-up.
       const unseen = answer.warnings?.filter(({ kind }) => kind === "waiters_not_woken");
-      printCautions(!mustAsk && unconfirmed === null ? answer : { ...answer, warnings: unseen }, output);
+      printCautions(
+        !mustAsk && unconfirmed === null ? answer : { ...answer, warnings: unseen, undo: undefined },
+        output,
+      );
       if (answer.outcome === "partial" || (answer.outcome === "expired" && describeKeptKeys(answer.nodes) !== null))
         explainPartial(removal, answer, session).forEach(output.note);
+      if (answer.undo === "available")
+        output.note(
+          `If this was a mistake, run within an hour: ${session.formatCommand(["undo", lockWord(resource)])}`,
+        );
       if (values.emergency === true) await noteEmergencyAudit(session, output);
       if (answer.outcome === "none") return EXIT.refused;
       return answer.outcome === "partial" || listStillBlocked(answer).length > 0 ? EXIT.unknown : EXIT.done;
     },
   };
+}
+
+function askAbout(activeHolder: ActiveHolder): string {
+  const { fact, whom } = describeActiveHolder(activeHolder);
+  return `${fact} Accept ${whom}?`;
+}
+
+/** What the confirmation of a dry run needs besides its hold ID. */
+function listNeededOptions(preview: ForceExpireAnswer | RevokeAnswer, values: Values, { direct }: Session): string[] {
+  const { mayBeData, expiry } = preview;
+  // The watch of a direct command ends with its process.
+  const isUnseen = direct !== null && expiry?.includes("never") === true && values.expiry !== "any";
+  const activeHolder =
+    preview.activeHolder ?? (isUnseen ? ({ reason: "unseen", isWatched: false } as const) : undefined);
+  const words = activeHolder && describeActiveHolder(activeHolder);
+  return [
+    ...(words ? [`${words.fact} To accept ${words.whom}, also add: --expiry any`] : []),
+    ...(mayBeData && values["is-lock"] !== true ? ["If you know that this key is a lock, also add: --is-lock"] : []),
+  ];
 }
 
 function requireUnattendedOptions({ reason, holder, yes }: Values): void {
@@ -240,6 +291,8 @@ function printAnswer(
 function printCautions(answer: ForceExpireAnswer | RevokeAnswer, output: Output): void {
   const { check, dryRun, situation } = answer;
   for (const { text } of listUnstatedWarnings(answer)) output.note(`Warning: ${plain(text)}`);
+  if (answer.undo === "no_copy")
+    output.note("This cannot be undone: only a console keeps a copy. To use one, add --url.");
   if (dryRun && situation === undefined && check != null) output.note(plain(check));
 }
 

@@ -19,6 +19,7 @@ import { show } from "../commands/show";
 import { stats } from "../commands/stats";
 import { backup, restore } from "../commands/store";
 import { trace } from "../commands/trace";
+import { undo } from "../commands/undo";
 import { watch } from "../commands/watch";
 import { why } from "../commands/why";
 
@@ -39,6 +40,7 @@ export const COMMANDS: Readonly<Record<string, Command | LocalCommand>> = {
   release,
   "request-release": requestRelease,
   revoke,
+  undo,
   "force-expire": forceExpire,
   run,
   rules,

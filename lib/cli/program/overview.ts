@@ -17,6 +17,7 @@ Free a lock:
   force-expire [NAME] delete it now
   revoke [NAME]       keep its holder from extending it
   request-release     ask its holder to stop
+  undo NAME           restore a key that a console removed
 Take a lock:
   run, acquire, extend, release
 Administer:

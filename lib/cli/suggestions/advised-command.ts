@@ -1,4 +1,3 @@
-import { parseHoldId } from "@/lib/api/actions";
 import {
   type AdviceButton,
   type CommandWord,
@@ -25,8 +24,6 @@ interface AdvisedCommand {
 }
 
 const NOT_IDENTIFIED = "This command does not identify the hold, so it can also remove a later one with the same value";
-const ONLY_VALUE = "This command compares only the value, which is enough unless the application reuses it";
-const ONLY_CONSTANT = "This command compares only the value, so it can also remove a later hold with the same value";
 const SHORT_TTL_MS = 60_000;
 const TAKES_LOCK: readonly AdviceButton[] = ["request_release", "force_expire"];
 
@@ -129,12 +126,5 @@ async function identifyHold(
     // No failure may cost the diagnosis.
     .catch(() => null);
   if (preview?.holdId === undefined) return { words: [], caveat: NOT_IDENTIFIED };
-  const { holdId, expiry } = preview;
-  // A direct command's watch ends with it.
-  const isWatched = session.direct === null && parseHoldId(holdId).isWatched;
-  // Without a watch, only the expiry tells holds apart.
-  const isDistinct = !holdId.includes("never");
-  // Only a constant has an `expiry`.
-  const caveat = expiry === undefined ? ONLY_VALUE : ONLY_CONSTANT;
-  return { words: ["--hold", holdId], caveat: isWatched || isDistinct ? null : caveat };
+  return { words: ["--hold", preview.holdId], caveat: null };
 }

@@ -103,22 +103,25 @@ export function suggestUnclearKeys(removal: Removal, error: unknown, session: Se
   return new AppError(error.code, message, { details: error.details });
 }
 
-/** Whether a force-expire was refused only because someone has written an unwatched key since the preview. */
-export function hasExpiryMoved(error: unknown): error is AppError {
-  return AppError.is(error) && "hasExpiryMoved" in Object(error.details);
+/** What a refused request lacks, such as `active_holder`; undefined for other errors. */
+export function findDoubt(error: unknown): string | undefined {
+  return AppError.is(error) ? Object(error.details).doubt : undefined;
 }
 
-/** Adds the command that deletes the key by its value to such a refusal. */
-export function suggestAnyExpiry(removal: Removal, { code, message, details }: AppError, session: Session): AppError {
-  const options: Values = { ...removal.values, expiry: "any" };
-  const words = ["hold", "only-nodes", "expiry", "reason", "exact", "emergency", "yes"].flatMap(
-    (name): CommandWord[] => {
-      const value = options[name];
-      return typeof value === "string" ? [[`--${name}`, value]] : value ? [`--${name}`] : [];
-    },
-  );
-  const command = session.formatCommand([...toWords(removal), ...words]);
-  return new AppError(code, `${message} If the holder's work has stopped, run: ${command}`, { details });
+/** Adds the next command to the refusal of an unattended removal. Without a preview, that is the dry run. */
+export function suggestNextCommand(removal: Removal, error: unknown, session: Session): unknown {
+  const { verb, resource, fingerprint, values } = removal;
+  const doubt = findDoubt(error);
+  if (!AppError.is(error) || (doubt !== "no_preview" && doubt !== "active_holder")) return error;
+  const change: Values = doubt === "no_preview" ? { "dry-run": true, yes: false, reason: false } : { expiry: "any" };
+  const names = ["hold", "only-nodes", "expiry", "is-lock", "reason", "exact", "emergency", "yes", "dry-run"];
+  const words = names.flatMap((name): CommandWord[] => {
+    const value = change[name] ?? values[name];
+    return typeof value === "string" ? [[`--${name}`, value]] : value ? [`--${name}`] : [];
+  });
+  const command = session.formatCommand([verb, lockWord(resource), "--holder", fingerprint, ...words]);
+  const lead = doubt === "no_preview" ? "Run" : "If the holder's work has stopped, run";
+  return new AppError(error.code, `${error.message} ${lead}: ${command}`, { details: error.details });
 }
 
 /** The lines of `why` with the commands for the keys on nodes that a force-expire missed. */

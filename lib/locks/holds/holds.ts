@@ -33,7 +33,7 @@ import { type Assessed, isHeld, type NodeKeys, type Observation, type Reading, t
 import { isContested, listOverlaps, mayOverlap } from "./overlaps/overlaps";
 import { type HoldEntry, HoldTable } from "./records/hold-table";
 import { HoldLedger } from "./records/ledger";
-import { readAction } from "./removals/operator-actions";
+import { readAction, readRestored, type TokenRemoval } from "./removals/operator-actions";
 import {
   createEstimatedState,
   createState,
@@ -384,6 +384,12 @@ export class Holds {
    * @param isStored it was done before the start, so the stored hold has it
    */
   noteAction(auditEntry: AuditEntry, epochOffsetMs: number, isStored = false): void {
+    const restored = readRestored(auditEntry);
+    // A restored key is no token that has returned, and leaves nothing to finish.
+    const isKept = ({ at, fingerprint }: TokenRemoval): boolean =>
+      at > auditEntry.at - epochOffsetMs || !restored.includes(fingerprint ?? "");
+    for (const entry of restored.length === 0 ? [] : this.table.list(auditEntry.target))
+      entry.hold = { ...entry.hold, tokenRemovals: entry.hold.tokenRemovals.filter(isKept) };
     const done = readAction(auditEntry, epochOffsetMs);
     if (done === null) return;
     this.reclaims.giveUp(auditEntry.target);

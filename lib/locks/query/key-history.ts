@@ -1,9 +1,9 @@
-import type { KeyWatch } from "../holds/removals/key-decision";
 import type { AuditEntry } from "@/lib/contract";
 import type { Clock, NodeId } from "@/lib/engine/core";
 import type { Master } from "@/lib/masters";
 import type { LockStore } from "../diagnose/lock-store";
 import type { Holders } from "../holds/holders/holders";
+import type { KeyWatch } from "../holds/removals/key-decision";
 import {
   type ClassifiedKey,
   classifyKeys,
@@ -21,6 +21,7 @@ import type { Mirror } from "../observe/mirror/mirror";
 import type { NodeWatch } from "../observe/mirror/watch";
 import type { ServerTraces } from "../observe/traces/server-traces";
 import { OwnRemovals } from "./own-removals";
+import { RemovedValues } from "./removed-values";
 
 interface KeyHistorySetup {
   readonly clock: Clock;
@@ -42,20 +43,16 @@ export interface KeyAges {
 /** What a force-expire or a revoke needs to know about the past of a lock's keys. */
 export class KeyHistory {
   readonly #setup: KeyHistorySetup;
-  /**
-   * The monotonic time from which this process is expected to have watched keys. It is positive infinity (never) until
-   * `Inventory.start` sets it: to the current time for a CLI command, and to negative infinity for a console server.
-   */
-  watchesFrom = Number.POSITIVE_INFINITY;
-
   readonly removals: OwnRemovals;
+  readonly removedValues: RemovedValues;
 
   constructor(setup: KeyHistorySetup) {
     this.#setup = setup;
     this.removals = new OwnRemovals(setup.clock);
+    this.removedValues = new RemovedValues(setup.clock);
   }
 
-  /** Prepares `readKeyFate` for a key that was just read. @returns the nodes on which each of its changes will be seen */
+  /** Prepares `readKeyWatch` for a key that was just read. @returns the nodes on which each of its changes will be seen */
   async watchKey(resource: string, masters: readonly Master[]): Promise<readonly Master[]> {
     const watched = await Promise.all(masters.map(({ id }) => this.#findWatch(id)?.watchKey(resource)));
     return masters.filter((_, index) => watched[index]);
@@ -71,6 +68,16 @@ export class KeyHistory {
   /** Whether a key is known to have ended or been written since a monotonic time, without asking its node. */
   findKeyWatch(node: string, resource: string, since: number): KeyWatch {
     return toKeyWatch(this.#findWatch(node)?.findKnownFate(resource, since));
+  }
+
+  /** Waits for the tracking reports of a key that are under way. */
+  async catchUpOnKey(node: string, resource: string): Promise<void> {
+    await this.#findWatch(node)?.catchUpOnKey(resource, true);
+  }
+
+  /** How often tracking has reported a write to a key that the console follows. */
+  countReports(node: string, resource: string): number {
+    return this.#findWatch(node)?.findKeyTimes(resource)?.reports ?? 0;
   }
 
   /** Classifies keys that were just read. @param entries of the audit log, which this process may not know yet */

@@ -36,10 +36,10 @@ export class OwnRemovals {
     this.#changes.set(`${node} ${resource}`, { at: this.#clock.now(), isCertain });
   }
 
-  /** `ended` if this process has removed the key since that time, and `rewritten` if it may have. */
-  findFate(node: string, resource: string, since: number): "ended" | "rewritten" | undefined {
+  /** `ended` if this process has removed the key since that time, and `written` if it may have. */
+  findFate(node: string, resource: string, since: number): "ended" | "written" | undefined {
     const change = this.#changes.get(`${node} ${resource}`);
     if (change === undefined || change.at <= since) return undefined;
-    return change.isCertain ? "ended" : "rewritten";
+    return change.isCertain ? "ended" : "written";
   }
 }

@@ -148,6 +148,10 @@ export class FakeMaster implements Master {
     return Promise.resolve();
   }
 
+  writeIfAbsent(): Promise<ChangeAnswer> {
+    return Promise.reject(new Error("not faked"));
+  }
+
   compareAndSwap(resource: string, seen: Buffer, replacement: Buffer): Promise<ChangeAnswer> {
     return this.#change(resource, seen, (key) => this.keys.set(resource, { ...key, value: replacement.toString() }));
   }

@@ -54,6 +54,7 @@ import {
 import { maskSessionsFor } from "@/lib/locks";
 import { type ActionContext, type ConsoleContext, keyFilterOf, share } from "../context";
 import { lockParamsSchema } from "../input";
+import { findUndo } from "../removal/undo";
 import { readExactKey } from "./exact-key";
 
 // Endpoints that only read.
@@ -97,11 +98,13 @@ export const readLock = endpoint("GET /locks/{id}", {
     share(context, ["lock", resource], () => readDetail(resource, context)),
 });
 
-async function readDetail(resource: string, { cluster, caller }: ActionContext): Promise<LockDetail> {
+async function readDetail(resource: string, context: ActionContext): Promise<LockDetail> {
+  const { cluster, caller } = context;
   const { inventory, store, wallClock } = cluster;
   const stored = readHoldsOf(store, resource, { from: 0, to: Math.round(wallClock()), limit: TIMELINE_HOLDS_MAX });
   const inTime = Promise.race([stored.catch(() => []), sleep(STORED_WAIT_MS, [], { ref: false })]);
-  return inventory.lookup.detail(resource, caller.person, inTime, caller.person, caller.person);
+  const detail = await inventory.lookup.detail(resource, caller.person, inTime, caller.person, caller.person);
+  return { ...detail, undo: findUndo(context, resource) };
 }
 
 export const listHolds = endpoint("GET /locks/{id}/holds", {

@@ -1,7 +1,7 @@
 // Whether a removal needs the operator to accept an active holder, with `expiry: "any"`.
 
 import * as z from "zod";
-import { AppError } from "@/lib/contract";
+import { AppError, describeActiveHolder } from "@/lib/contract";
 import type { ActionContext } from "../context";
 import { describeTarget } from "./report";
 import type { RemovalRequest } from "./request";
@@ -20,16 +20,6 @@ export const activeHolderSchema = z
   .meta({ title: "ActiveHolder" });
 export type ActiveHolder = z.infer<typeof activeHolderSchema>;
 
-const WRITTEN =
-  "This name was written since the preview: by its holder, a waiter, a new holder, or in another database.";
-
-const FACTS: Readonly<Record<ActiveHolder["reason"], string>> = {
-  alive: "The holder is alive.",
-  written: WRITTEN,
-  renewing: WRITTEN,
-  unseen: "The console cannot see whether this lock changed hands.",
-};
-
 /** @param wasAlive the preview said that the holder is alive @returns undefined if nothing speaks against the removal */
 export function findActiveHolder(
   context: ActionContext,
@@ -38,13 +28,13 @@ export function findActiveHolder(
   wasAlive: boolean,
 ): ActiveHolder | undefined {
   if (request.expiry === "any") return undefined;
-  const { check, detail, fingerprint, isEngineToken, resource } = target;
+  const { check, detail, fingerprint, isEngineToken } = target;
   const keys = [...check.keys.values()].filter(({ node, record }) => node.hasTarget && record.kind === "shown");
   const isKept = (reason: string): boolean =>
     keys.some(({ decision }) => decision.kind === "keep" && decision.reason === reason);
   const isWatched = isEngineToken || keys.every(({ watch }) => watch !== "none");
   // A revoke lets no other holder in, and the console's own lock protects no work that it does not know of.
-  const mayHarm = !request.isRevoke && !request.oldKeysOnly && !context.cluster.holdings.has(resource, fingerprint);
+  const mayHarm = !request.isRevoke && !request.oldKeysOnly && !context.cluster.holdings.isOwn(fingerprint);
   const { kind, further } = describeTarget(context, target, "force-expire");
   const isAlive = wasAlive || [kind, ...further.map((each) => each.kind)].includes("alive");
   if (mayHarm && isAlive) return { reason: "alive", isWatched };
@@ -56,8 +46,8 @@ export function findActiveHolder(
 }
 
 export function refuseActiveHolder(activeHolder: ActiveHolder): AppError {
-  const whom = `an active holder${activeHolder.isWatched ? "" : ", or a later holder with this value"}`;
+  const { fact, whom } = describeActiveHolder(activeHolder);
   const next = `Check that its work has stopped. To go on all the same, accept ${whom} (expiry: "any", or --expiry any).`;
-  const message = `${FACTS[activeHolder.reason]} Nothing was changed. ${next}`;
+  const message = `${fact} Nothing was changed. ${next}`;
   return new AppError("lock_changed", message, { details: { doubt: "active_holder", activeHolder } });
 }

@@ -3,6 +3,7 @@
 import * as z from "zod";
 import { holderConnectionSchema, serverFindingSchema, situationSchema } from "@/lib/contract";
 import { activeHolderSchema } from "./active-holder";
+import { mayBeDataSchema } from "./may-be-data";
 
 const warningSchema = z
   .strictObject({
@@ -52,9 +53,7 @@ const nodeResultSchema = z
     isKept: z
       .literal(true)
       .optional()
-      .describe(
-        "The key still has the token, but the preview did not show it, or it was written since.",
-      ),
+      .describe("The key still has the token, but the preview did not show it, or it was written since."),
     isSpared: z
       .literal(true)
       .optional()
@@ -67,6 +66,14 @@ const nodeResultSchema = z
   .meta({ title: "RemovalNodeResult" });
 /** What an action did, or would do, on one node. */
 export type NodeResult = z.infer<typeof nodeResultSchema>;
+
+const undoOfferSchema = z
+  .enum(["available", "no_copy"])
+  .optional()
+  .describe(
+    "`available`: this console keeps the value for an undo. `no_copy`: a console would, but a command does not.",
+  );
+export type UndoOffer = z.infer<typeof undoOfferSchema>;
 
 export const removalAnswerFields = {
   dryRun: z.boolean().describe("True if this is only a preview, and nothing was changed."),
@@ -98,13 +105,13 @@ export const removalAnswerFields = {
   expiry: z
     .string()
     .optional()
-    .describe(
-      "The expiry times that a dry run saw. An action without a `holdId` needs them.",
-    ),
+    .describe("The expiry times that a dry run saw. An action without a `holdId` needs them."),
   holdId: z.string().optional().describe("Identifies the hold that a dry run saw. Always send it with the action."),
   activeHolder: activeHolderSchema
     .optional()
     .describe('Only in a dry run: the action needs `expiry: "any"`, and the other fields assume it.'),
+  mayBeData: mayBeDataSchema.optional().describe("Only in a dry run: the action needs `isLock: true`."),
+  undo: undoOfferSchema,
   family: z.string().optional().describe("The lock's family. Only in a dry run."),
   connection: holderConnectionSchema
     .optional()

@@ -2,6 +2,7 @@ import * as z from "zod";
 import {
   AppError,
   BULK_ITEMS_MAX,
+  DEFAULT_STATUSES,
   type EmergencyOffer,
   emergencyOfferSchema,
   endpoint,
@@ -17,11 +18,13 @@ import {
   dryRunSchema,
   expirySchema,
   fingerprintSchema,
+  isLockSchema,
   keyNameSchema,
   oldKeysOnlySchema,
   reasonSchema,
 } from "../input";
 import { type ActionName, type Done, recorded } from "../record";
+import { activeHolderSchema } from "./active-holder";
 import type { NodeResult, Warning } from "./answer";
 import { offerEmergencyCommand } from "./emergency";
 import { forceExpireAnswerSchema, forceExpireHold } from "./force-expire";
@@ -49,6 +52,7 @@ const bodySchema = z
             fingerprint: fingerprintSchema,
             expiry: expirySchema,
             holdId: holdIdSchema,
+            isLock: isLockSchema,
             oldKeysOnly: oldKeysOnlySchema,
           })
           .meta({ title: "BulkItem" }),
@@ -59,14 +63,18 @@ const bodySchema = z
     reason: reasonSchema,
     dryRun: dryRunSchema,
     statuses: z
-      .array(z.enum(LOCK_STATUSES).meta({ title: "LockStatus" }))
+      .union([z.array(z.enum(LOCK_STATUSES).meta({ title: "LockStatus" })), z.literal("any")])
       .optional()
-      .describe("A lock that has none of these statuses when its turn comes is refused with `status_changed`."),
+      .describe(
+        "A lock that has none of these statuses when its turn comes is refused with `status_changed`. " +
+          "The default is `stuck`. `any` also takes a token that does not hold its lock.",
+      ),
     skipConnected: z
       .boolean()
       .optional()
       .describe(
-        "Refuses a lock with `status_changed` if a dry run would mark it `mayBeConnected` when its turn comes.",
+        "Refuses a lock with `status_changed` if a dry run would mark it `mayBeConnected` when its turn comes. " +
+          "The default is true, unless `statuses` is `any`.",
       ),
     includeClosed: z
       .boolean()
@@ -84,13 +92,20 @@ const bodySchema = z
 export type BulkBody = z.output<typeof bodySchema>;
 type BulkInput = Pick<Input<unknown, unknown, BulkBody>, "body" | "signal">;
 
+const doubtSchema = z
+  .object({
+    doubt: z.enum(["no_preview", "active_holder", "may_be_data", "working"]).describe("What the request must add."),
+    activeHolder: activeHolderSchema.optional(),
+  })
+  .meta({ title: "RemovalDoubt" });
+
 interface BulkItem<Answer> {
   readonly resource: string;
   readonly answer: Answer | null;
   readonly error: {
     readonly code: string;
     readonly message: string;
-    readonly details?: EmergencyOffer;
+    readonly details?: EmergencyOffer | z.infer<typeof doubtSchema>;
   } | null;
 }
 
@@ -122,9 +137,10 @@ function forEach<Answer extends Changed>(verb: Verb<Answer>) {
             "Stable error code, such as `lock_changed`. After `not_recorded`, the action was done: do not repeat it.",
           ),
         message: z.string(),
-        details: emergencyOfferSchema
+        details: z
+          .union([emergencyOfferSchema, doubtSchema])
           .optional()
-          .describe("How to force-expire the lock while the audit log is unavailable."),
+          .describe("How to force-expire the lock while the audit log is unavailable, or what the request lacks."),
       })
       .meta({ title: "BulkItemError" })
       .nullable()
@@ -214,7 +230,8 @@ async function actOnPermitted<Answer extends Changed>(
   context: ActionContext,
   { action, act }: Verb<Answer>,
 ): Promise<{ items: BulkItem<Answer>[] }> {
-  const { items, reason, dryRun, statuses, skipConnected, includeClosed } = body;
+  const { items, reason, dryRun, includeClosed, skipConnected = body.statuses !== "any" } = body;
+  const statuses = body.statuses === "any" ? undefined : (body.statuses ?? DEFAULT_STATUSES);
   const failures: unknown[] = [];
   let applied: BulkItem<Answer>[] = [];
   const run = async (): Promise<Done<BulkItem<Answer>[]>> => {
@@ -233,7 +250,7 @@ async function actOnPermitted<Answer extends Changed>(
           actOnOne((lock) => act(context, lock), { ...item, ...options, forceExpires: latest?.get(item.resource) }),
         ),
       );
-      results.push(...done.map(({ result }) => result));
+      results.push(...done.map(({ result }) => (body.statuses === undefined ? explainDefault(result) : result)));
       notes.push(...done.map(({ note }) => note));
       failures.push(...done.flatMap(({ failure }) => failure ?? []));
     }
@@ -281,6 +298,12 @@ async function actOnPermitted<Answer extends Changed>(
   }
 }
 
+function explainDefault<Answer>(item: BulkItem<Answer>): BulkItem<Answer> {
+  if (item.error?.code !== "status_changed") return item;
+  const next = "By default, only stuck locks without a connected holder are. To include others, send `statuses`.";
+  return { ...item, error: { ...item.error, message: `${item.error.message} ${next}` } };
+}
+
 /**
  * A failover or restart can undo changes that a node has confirmed. Call this before the first change.
  *
@@ -324,8 +347,9 @@ async function actOnOne<Answer extends Changed>(
   } catch (error) {
     const isRefused = AppError.is(error) && error.code !== "internal";
     const { code, message } = isRefused ? error : { code: "internal", message: "The action failed." };
+    const details = isRefused ? doubtSchema.safeParse(error.details).data : undefined;
     return {
-      result: { resource, answer: null, error: { code, message } },
+      result: { resource, answer: null, error: { code, message, details } },
       note: { resource, fingerprint, outcome: isRefused ? `refused: ${code}` : "failed" },
       failure: isRefused ? undefined : error,
     };

@@ -13,12 +13,10 @@ import type { ActiveHolder } from "./active-holder";
 import type { Warning } from "./answer";
 import { needsOptIn } from "./check-status";
 import { formatExpiry } from "./hold-id";
+import { findMayBeData, MAY_BE_COUNTER, type MayBeData } from "./may-be-data";
 import type { Target } from "./read-target";
 import type { RemovalRequest } from "./request";
 import type { VerifiedTarget } from "./verify-target";
-
-const MAY_BE_COUNTER =
-  "The value is a number, and only a rule calls it a lock. If it is a semaphore, latch or counter, deleting it corrupts the count.";
 
 const MAY_BE_VERSION =
   "Only its behavior suggests that this key is a lock. A cache's version key can be written and deleted in the same way.";
@@ -58,6 +56,7 @@ export interface Cautions {
   readonly expiry?: string;
   readonly holdId?: string;
   readonly activeHolder?: ActiveHolder;
+  readonly mayBeData?: MayBeData;
   readonly family?: string;
   readonly connection?: HolderConnection;
   readonly mayBeConnected?: true;
@@ -79,6 +78,7 @@ export function describeCautions(context: ActionContext, request: RemovalRequest
     expiry: request.dryRun ? formatExpiry(expiresAt) : undefined,
     holdId,
     activeHolder,
+    mayBeData: request.dryRun && !request.oldKeysOnly ? findMayBeData(target) : undefined,
     family: request.dryRun ? detail.family : undefined,
     connection,
     mayBeConnected: needsOptIn(context, client, connection && detail.holderState) || undefined,

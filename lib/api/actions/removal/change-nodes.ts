@@ -37,10 +37,10 @@ interface Change {
  *
  * @throws AppError lock_changed if they take too long
  */
-export async function runInTurn<Result>(
+export async function runInTurn<Request extends Pick<RemovalRequest, "resource" | "dryRun">, Result>(
   { cluster: { inventory } }: ActionContext,
-  request: RemovalRequest,
-  remove: (request: RemovalRequest) => Promise<Result>,
+  request: Request,
+  remove: (request: Request) => Promise<Result>,
 ): Promise<Result> {
   if (request.dryRun) return remove(request);
   const received = { ...request, receivedAt: inventory.clock.now() };

@@ -18,7 +18,7 @@ import type { RemovalRequest } from "./request";
 export function offerEmergencyCommand(
   refusal: AppError,
   context: ActionContext,
-  { resource, fingerprint, expiry, holdId, nodes, reason }: Omit<RemovalRequest, "dryRun">,
+  { resource, fingerprint, expiry, holdId, nodes, isLock, reason }: Omit<RemovalRequest, "dryRun">,
 ): { readonly message: string; readonly details?: EmergencyOffer } {
   if (isDatabaseFailure(refusal.cause) && refusal.cause.isOfFolder)
     return { message: `${refusal.message} An emergency force-expire needs that folder too (docs/emergency.md).` };
@@ -27,6 +27,7 @@ export function offerEmergencyCommand(
   const lock = [lockWord(resource), "--holder", fingerprint];
   if (expiry !== undefined && !mustAsk) lock.push("--expiry", expiry);
   if (holdId !== undefined && !mustAsk) lock.push("--hold", holdId);
+  if (isLock) lock.push("--is-lock");
   if (nodes !== undefined) lock.push("--only-nodes", nodes.join(","));
   const emergencyCommand = formatWithFlags(
     ["force-expire", "--emergency", ...lock, ["--reason", reason], ...(mustAsk ? [] : ["--yes"])],

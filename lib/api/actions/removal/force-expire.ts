@@ -8,6 +8,7 @@ import {
   dryRunSchema,
   expirySchema,
   fingerprintSchema,
+  isLockSchema,
   lockParamsSchema,
   oldKeysOnlySchema,
   reasonSchema,
@@ -21,6 +22,7 @@ import { auditClient, notifyHolder } from "./holder";
 import { listKeptNodes, listUnfinishedNodes, readForceExpires } from "./key-ages";
 import { releaseAtRest } from "./release-at-rest";
 import {
+  addUndo,
   captureStateBefore,
   findLongestTtlMs,
   freeFromMs,
@@ -30,6 +32,7 @@ import {
 } from "./report";
 import type { RemovalRequest } from "./request";
 import { listStoredRecords } from "./stored-records";
+import { prepareUndo } from "./undo";
 import { type VerifiedTarget, verifyTarget } from "./verify-target";
 
 export const forceExpireAnswerSchema = z
@@ -68,6 +71,7 @@ export const forceExpire = endpoint("POST /locks/{id}/force-expire", {
       .optional()
       .describe("IDs of the nodes to delete the key on; all if omitted."),
     oldKeysOnly: oldKeysOnlySchema,
+    isLock: isLockSchema,
     atOnce: z.boolean().optional().describe("Deletes a reentrant lock without waiting for its lowest count."),
     dryRun: dryRunSchema,
   }),
@@ -122,11 +126,12 @@ async function expireHold(context: ActionContext, request: RemovalRequest): Prom
 
   const before = captureStateBefore(context, request, target, "force-expire");
   const queue = await findBlockingQueue(context, target);
+  const keepValue = prepareUndo(context, request, target);
   const deletion = await deleteKeys(context, request, target);
 
   const report = reportDeletion(context, request, target, { ...before, queue }, deletion);
   if (!dryRun) await Promise.all([notifyHolder(context, target), context.cluster.inventory.refresh([resource])]);
-  return report;
+  return addUndo(report, keepValue(deletion.results));
 }
 
 /** The queue whose dead waiters still block the other waiters after the key is gone. */
@@ -148,8 +153,7 @@ async function deleteKeys(context: ActionContext, request: RemovalRequest, targe
     async apply(node, guard) {
       const { master, recipe } = node;
       // A reentrant lock whose count rises and falls is deleted only at its lowest count.
-      const isCycling =
-        !request.atOnce && context.cluster.inventory.keys.findCyclingCount(master.id, resource);
+      const isCycling = !request.atOnce && context.cluster.inventory.keys.findCyclingCount(master.id, resource);
       const released = isCycling
         ? await releaseAtRest(context, target, node, guard)
         : await master.releaseLock({ ...recipe, expiresAt: guard.expiresAt }, guard.isUntouched);

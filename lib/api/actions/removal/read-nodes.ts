@@ -6,7 +6,9 @@ import { fingerprintOfBytes } from "@/lib/engine/redis";
 import { PAUSE_ATTEMPTS } from "@/lib/locks";
 import { type KeyReading, type Master, toKeySample } from "@/lib/masters";
 import type { Identity } from "@/lib/masters/layouts";
+import { REVOKED_LAYOUT_ID } from "@/lib/masters/layouts";
 import type { ActionContext } from "../context";
+import type { RemovalRequest } from "./request";
 
 const KEY_DENIED = "the console's Redis user has no permission to read this key (NOPERM)";
 const IF_CHANGING = `If the value keeps changing, check that the holder's work has stopped, ${PAUSE_ATTEMPTS}, and preview again.`;
@@ -58,7 +60,11 @@ export async function readNode(
 }
 
 /** The error for a token that no reading shows: `lock_changed`, or `quorum_unreachable` if too few nodes answered. */
-export function createNotHeldError(resource: string, nodes: readonly NodeRead[], isRewritten = false): AppError {
+export function createNotHeldError(
+  { resource, holdId }: Pick<RemovalRequest, "resource" | "holdId">,
+  nodes: readonly NodeRead[],
+  isRewritten = false,
+): AppError {
   const answered = nodes.filter(({ reading }) => reading.kind !== "unknown").length;
   const votes = nodes.map(({ master, reading: { kind, ...facts }, fault }) => {
     return { node: master.id, vote: fault ?? kind, ...facts };
@@ -82,6 +88,12 @@ export function createNotHeldError(resource: string, nodes: readonly NodeRead[],
   const details = { votes, ...(isRewritten && { isRewritten }) };
   // Every attempt may raise a number, which a command that reads the key once cannot see.
   const isNumber = nodes.some(({ key }) => isNumeric(key));
+  const tokens = nodes.flatMap(({ reading, identity }) =>
+    reading.kind === "token" && identity?.recognition.id !== REVOKED_LAYOUT_ID ? reading.fingerprint : [],
+  );
+  const isTaken = tokens.some((token) => tokens.filter((each) => each === token).length >= quorumOf(nodes.length));
+  if (holdId !== undefined && isTaken && !isNumber && !isRewritten)
+    return new AppError("lock_changed", "Another client holds it now. Nothing was deleted.", { details });
   const unchanged = isNumber ? `Nothing was changed. The key holds a number. ${IF_CHANGING}` : "Nothing was changed.";
   return new AppError("lock_changed", `${notHeld} ${isRewritten ? REWRITTEN : unchanged}`, { details });
 }

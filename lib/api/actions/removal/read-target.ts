@@ -94,7 +94,7 @@ export async function readTarget(context: ActionContext, request: RemovalRequest
   if (match === undefined && request.oldKeysOnly)
     throw createNoOldKeyError(read.flatMap(({ master, reading }) => (reading.kind === "unknown" ? master.id : [])));
   if (match === undefined || match.key === null)
-    throw createNotHeldError(resource, read, detail.notFreeSince !== undefined);
+    throw createNotHeldError(request, read, detail.notFreeSince !== undefined);
 
   const { key, identity } = match;
   const isNumber = allowsNumber && identity?.recognition.id === NUMBER_LAYOUT_ID && detail.rule?.kind === "locks";

@@ -5,7 +5,8 @@ import { type NodeReading, quorumOf, verdictOf } from "@/lib/engine/core";
 import { boundValidityMs } from "@/lib/locks";
 import { REVOKED_LAYOUT_ID } from "@/lib/masters/layouts";
 import type { ActionContext } from "../context";
-import type { NodeResult } from "./answer";
+import type { Done } from "../record";
+import type { NodeResult, UndoOffer } from "./answer";
 import { type Cautions, describeCautions, findDataWarning, findDoubt } from "./cautions";
 import type { TargetNode } from "./read-target";
 import type { RemovalRequest } from "./request";
@@ -96,6 +97,10 @@ function auditToken(target: VerifiedTarget, now: number): StateBefore["auditToke
   const expiresAt = Number.isFinite(end) ? end : null;
   const isToken = target.isToken && findDoubt(target) === null;
   return isToken ? { tokenExpiresAt: expiresAt } : { keyExpiresAt: expiresAt };
+}
+
+export function addUndo<Answer>({ answer, outcome, details }: Done<Answer>, undo: UndoOffer): Done<Answer> {
+  return { answer: { ...answer, undo }, outcome, details: undo === "available" ? { ...details, undo } : details };
 }
 
 /** Infinite if a key has no TTL. */

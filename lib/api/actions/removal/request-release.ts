@@ -87,7 +87,7 @@ export const requestRelease = endpoint("POST /locks/{id}/request-release", {
       const holder = await inventory.lookup.findHolder(resource, body.fingerprint);
       const nodes = await readNodes(context, resource);
       const expiresAt = findExpiry(nodes, body.fingerprint);
-      if (expiresAt === null) throw createNotHeldError(resource, nodes);
+      if (expiresAt === null) throw createNotHeldError({ resource }, nodes);
       const answer =
         holder === null
           ? ANSWERS.unidentified

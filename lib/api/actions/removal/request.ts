@@ -24,6 +24,8 @@ export interface RemovalRequest {
   readonly allowsNumber?: boolean;
   /** Deletes a reentrant lock without waiting for its lowest count. */
   readonly atOnce?: boolean | undefined;
+  /** The operator's word that a key which may be data is a lock. */
+  readonly isLock?: boolean | undefined;
   readonly isRevoke?: boolean;
   /** When it began to wait for the earlier removals of its lock, in monotonic milliseconds. */
   readonly receivedAt?: number;

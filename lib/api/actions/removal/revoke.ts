@@ -4,15 +4,16 @@ import { quorumOf } from "@/lib/engine/core";
 import { fingerprintOf } from "@/lib/engine/redis";
 import { revokedValue } from "@/lib/masters/layouts";
 import type { ActionContext } from "../context";
-import { dryRunSchema, expirySchema, fingerprintSchema, lockParamsSchema, reasonSchema } from "../input";
+import { dryRunSchema, expirySchema, fingerprintSchema, isLockSchema, lockParamsSchema, reasonSchema } from "../input";
 import { type Done, recorded } from "../record";
 import { type NodeResult, removalAnswerFields, type Warning } from "./answer";
 import { changeNodes, runInTurn } from "./change-nodes";
 import { holdIdSchema } from "./hold-id";
 import { auditClient, notifyHolder } from "./holder";
 import { readForceExpires } from "./key-ages";
-import { captureStateBefore, freeFromMs, mayHaveChanged, mayRemain, type StateBefore } from "./report";
+import { addUndo, captureStateBefore, freeFromMs, mayHaveChanged, mayRemain, type StateBefore } from "./report";
 import type { RemovalRequest } from "./request";
+import { prepareUndo } from "./undo";
 import { type VerifiedTarget, verifyTarget } from "./verify-target";
 
 const NOT_SWAPPABLE = "This lock cannot be revoked: its key has no replaceable token. Force-expire is supported.";
@@ -56,6 +57,7 @@ export const revoke = endpoint("POST /locks/{id}/revoke", {
     fingerprint: fingerprintSchema,
     expiry: expirySchema,
     holdId: holdIdSchema,
+    isLock: isLockSchema,
     reason: reasonSchema,
     dryRun: dryRunSchema,
   }),
@@ -84,6 +86,7 @@ async function swapToken(context: ActionContext, request: RemovalRequest): Promi
 
   const replacement = Buffer.from(revokedValue(context.cluster.newToken()));
   const before = captureStateBefore(context, request, target, "revoke");
+  const keepValue = prepareUndo(context, request, target);
   const results = await changeNodes(context, target, {
     done: "revoked",
     apply: ({ master }, { expiresAt, isUntouched }) =>
@@ -93,7 +96,7 @@ async function swapToken(context: ActionContext, request: RemovalRequest): Promi
 
   const report = reportSwap(request, target, before, { results, replacement });
   if (!dryRun) await Promise.all([notifyHolder(context, target), context.cluster.inventory.refresh([resource])]);
-  return report;
+  return addUndo(report, keepValue(results, replacement));
 }
 
 function reportSwap(

@@ -9,6 +9,7 @@ import { checkStatus } from "./check-status";
 import { HoldCheck, readClock } from "./hold-check";
 import { formatHoldId, nameNode, type PreviewedHold, parseHoldId } from "./hold-id";
 import { type AgedTarget, addKeyAges, listUnfinishedNodes, refuseFinishing } from "./key-ages";
+import { refuseData } from "./may-be-data";
 import { createRewrittenError } from "./read-nodes";
 import { readExpiries, readTarget, type TargetNode } from "./read-target";
 import type { RemovalRequest } from "./request";
@@ -37,11 +38,12 @@ export interface VerifiedTarget extends CheckedTarget {
   readonly activeHolder: ActiveHolder | undefined;
 }
 
-/** @throws AppError as `readTarget`, and invalid_request, lock_changed, not_found, status_changed */
+/** @throws AppError as `readTarget`, and `refuseData`, and invalid_request, lock_changed, not_found, status_changed */
 export async function verifyTarget(context: ActionContext, request: RemovalRequest): Promise<VerifiedTarget> {
   const { resource, dryRun, holdId, expiry, oldKeysOnly } = request;
   const preview = dryRun && holdId === undefined ? await startPreview(context, request) : null;
   const found = preview?.target ?? (await readTarget(context, request));
+  refuseData(context, request, found);
   if (!dryRun && (holdId ?? expiry) === undefined && !oldKeysOnly && !found.isEngineToken)
     throw new AppError("invalid_request", NO_PREVIEW, { details: { doubt: "no_preview" } });
   const expiries = preview?.expiries ?? (await readExpiries(request, found, found.earlyExpiries));
@@ -62,7 +64,7 @@ export async function verifyTarget(context: ActionContext, request: RemovalReque
   if (reasons.every((reason) => reason === "not_shown")) throw new AppError("lock_changed", NOT_SHOWN);
 
   // Last, and with the newest assessment too, since a slow node can delay each earlier step.
-  if (request.statuses !== undefined || request.skipConnected)
+  if (!oldKeysOnly && (request.statuses !== undefined || request.skipConnected))
     for (const lock of [target.detail, ...context.cluster.inventory.findListed([resource])])
       checkStatus(context, lock, request);
   const activeHolder = findActiveHolder(context, request, target, previewed?.isAlive === true);

@@ -18,7 +18,7 @@ export type SendBulk<Result> = (
   options: {
     readonly reason: string;
     readonly dryRun: boolean;
-    readonly statuses?: LockStatusKind[];
+    readonly statuses: LockStatusKind[] | "any";
     readonly skipConnected?: boolean;
     readonly includeClosed?: boolean;
   },
@@ -55,7 +55,7 @@ export async function previewMatches<Result extends ItemResult>(
   const items = matches.flatMap(({ id, resource, holder }) =>
     holder === null ? [] : { id, resource, fingerprint: holder.fingerprint },
   );
-  const results = await send(items, DRY_RUN);
+  const results = await send(items, { ...DRY_RUN, statuses: "any" });
   signal.throwIfAborted();
   const rechecked = await readMatches();
   return {

@@ -17,7 +17,8 @@ export const DEFAULT_STATUSES: readonly LockStatusKind[] = ["stuck"];
 
 /** Why a match is left alone, whatever its status. */
 const SKIP_LABELS = {
-  indistinguishable: "cannot be told from a later hold",
+  active: "whose holder may be active",
+  data: "that may be data",
   no_holder: "without a single holder",
   changed: "ended, changed hands or stopped matching",
   refused: "refused",
@@ -37,7 +38,8 @@ export interface ItemResult {
     readonly family?: string;
     readonly mayBeConnected?: boolean;
     readonly connection?: Pick<HolderConnection, "status">;
-    readonly warnings?: readonly { readonly kind: string; readonly isPrevented?: boolean }[];
+    readonly activeHolder?: object;
+    readonly mayBeData?: object;
   } | null;
   readonly error?: { readonly code: string; readonly message: string } | null;
 }
@@ -65,7 +67,9 @@ export interface Target {
   readonly resource: string;
   readonly fingerprint: string;
   readonly holdId: string | undefined;
+  /** "any" if its active holder is accepted. */
   readonly expiry: string | undefined;
+  readonly isLock?: true;
 }
 
 /**
@@ -82,8 +86,6 @@ interface Candidate {
   readonly status: LockStatusKind;
   /** The choice that it needs besides that of its status; null if it needs none. */
   readonly needs: HolderChoice | null;
-  /** Nothing would show that the lock was acquired again after the preview. */
-  readonly isUnverifiable: boolean;
 }
 
 interface Skipped {
@@ -117,38 +119,47 @@ export interface MatchesPlan {
   readonly statuses: readonly StatusGroup[];
   readonly closed: HolderGroup;
   readonly connected: HolderGroup;
-  /** The number of holds that cannot be told from a later one, whether or not they are skipped. */
-  readonly unverifiable: number;
+  /** The number of holds that are chosen otherwise and need the operator's word, whether or not it is given. */
+  readonly active: number;
+  readonly mayBeData: number;
   readonly skipped: readonly Skipped[];
 }
 
-/** What the operator accepts by including the holds that cannot be told from a later one. */
-export const UNVERIFIABLE_RISK = "If such a lock is acquired again after the preview, its new holder loses it.";
+/** The operator's word for the holds that need it. */
+export interface Accepted {
+  readonly activeHolders?: boolean;
+  /** The keys that may be data are locks. */
+  readonly areLocks?: boolean;
+}
 
-/**
- * Each match is counted once: under its status, under its holder's connection, or as skipped.
- *
- * @param includesUnverifiable the operator accepts `UNVERIFIABLE_RISK`
- */
+/** Each match is counted once: under its status, under its holder's connection, or as skipped. */
 export function planMatches(
   { matches, dryRuns, rechecked, isUnwatched = false }: MatchesPreview,
   included: readonly LockStatusKind[],
   choice: HolderChoice | null = null,
-  includesUnverifiable = false,
+  accepted: Accepted = {},
 ): MatchesPlan {
   const latest = new Map(rechecked.map((lock) => [lock.resource, lock]));
   const found = matches.map((lock) =>
     classify(lock, dryRuns.get(lock.resource), latest.get(lock.resource), isUnwatched),
   );
-  const isUnverifiable = (each: Candidate | SkipReason): boolean => typeof each !== "string" && each.isUnverifiable;
-  const classified = found.map((each) => (isUnverifiable(each) && !includesUnverifiable ? "indistinguishable" : each));
-  const candidates = classified.filter((each) => typeof each !== "string");
   const isChosen = (needs: HolderChoice | null): boolean =>
     needs === null || needs === choice || choice === "connected";
+  const isIncluded = (each: Candidate | SkipReason): each is Candidate =>
+    typeof each !== "string" && included.includes(each.status) && isChosen(each.needs);
+  const classified = found.map((each): Candidate | SkipReason => {
+    if (!isIncluded(each)) return each;
+    if (each.target.isLock && !accepted.areLocks) return "data";
+    return each.target.expiry === "any" && !accepted.activeHolders ? "active" : each;
+  });
+  const candidates = classified.filter((each) => typeof each !== "string");
   const groupHolders = (kind: HolderChoice | null): HolderGroup => {
     const own = candidates.filter(({ needs }) => needs === kind);
-    const isIncluded = isChosen(kind);
-    return { isIncluded, count: own.length, statuses: groupByStatus(own, isIncluded ? included : []) };
+    return {
+      isIncluded: isChosen(kind),
+      count: own.length,
+      statuses: groupByStatus(own, isChosen(kind) ? included : []),
+    };
   };
   const skipped = (Object.keys(SKIP_LABELS) as SkipReason[]).map((reason) => {
     const own = matches.filter((_, index) => classified[index] === reason);
@@ -162,13 +173,12 @@ export function planMatches(
   });
   return {
     included,
-    targets: candidates
-      .filter(({ status, needs }) => included.includes(status) && isChosen(needs))
-      .map(({ target }) => target),
+    targets: candidates.filter(isIncluded).map(({ target }) => target),
     statuses: groupHolders(null).statuses,
     closed: groupHolders("closed"),
     connected: groupHolders("connected"),
-    unverifiable: found.filter(isUnverifiable).length,
+    active: found.filter((each) => isIncluded(each) && each.target.expiry === "any").length,
+    mayBeData: found.filter((each) => isIncluded(each) && each.target.isLock).length,
     skipped: skipped.filter(({ count }) => count > 0),
   };
 }
@@ -213,21 +223,28 @@ function classify(
     holdId,
     expiry,
     family = resource,
-    warnings = [],
+    activeHolder,
+    mayBeData,
     mayBeConnected,
     connection,
   } = dryRun.answer;
   const { fingerprint } = holder;
   if (outcome === "none") return nodes.some(({ isRefused }) => isRefused) ? "refused" : "unchecked";
   if (latest?.holder?.fingerprint !== fingerprint) return "changed";
+  // Without a TTL, only a watch shows that a key is untouched.
+  const isActive = activeHolder !== undefined || (isUnwatched && expiry?.includes("never") === true);
   return {
-    target: { id, resource, fingerprint, holdId, expiry },
+    target: {
+      id,
+      resource,
+      fingerprint,
+      holdId,
+      expiry: isActive ? "any" : expiry,
+      ...(mayBeData && { isLock: true }),
+    },
     family,
     status: getSelectionStatus(latest),
     needs: mayBeConnected ? (connection?.status === "closed" ? "closed" : "connected") : null,
-    isUnverifiable:
-      holdId === undefined ||
-      warnings.some(({ kind, isPrevented }) => kind === "holders_indistinguishable" && (!isPrevented || isUnwatched)),
   };
 }
 

@@ -16,6 +16,7 @@ const ACTIONS: Readonly<Record<string, ActionWords>> = {
   "lock.lost": { label: "Lock lost", success: ["lost", "Lost"] },
   "lock.force_expired": { label: "Force-expire", success: ["expired", "Force-expired"] },
   "lock.revoked": { label: "Revoke", success: ["revoked", "Revoked"] },
+  "lock.restored": { label: "Undo", success: ["restored", "Restored"] },
   "lock.release_requested": { label: "Request release", success: ["released", "Released on request"] },
   "lock.traced": { label: "Trace", success: ["traced", "Traced"] },
   "lock.value_read": { label: "Show value", success: ["read", "Value shown"] },

@@ -32,7 +32,6 @@ export function listStatements(situation: RemovalSituation): readonly SituationS
 interface Warning {
   readonly kind: string;
   readonly text: string;
-  readonly isPrevented?: true | undefined;
 }
 
 /** A preview's warnings without those that its situation states, after its findings about the servers. */
@@ -103,4 +102,20 @@ const CONSEQUENCES: Readonly<Partial<Record<Kind, string>>> = {
 /** No work depends on old keys that hold nothing, or on a key that looks like data. */
 function needsNoCheck({ kind, tone, further }: RemovalSituation): boolean {
   return ((kind === "old_keys" && tone === "neutral") || kind === "may_be_data") && further.length === 0;
+}
+
+const ACTIVE_HOLDER_FACTS = {
+  alive: "The holder is alive.",
+  written: "This name was written since the preview: by its holder, a waiter, a new holder, or in another database.",
+  renewing: "The holder renews this lock.",
+  unseen: "The console cannot see whether this lock changed hands.",
+} as const;
+
+/** Why a removal needs the operator's word, and whom that word accepts. */
+export function describeActiveHolder(active: {
+  readonly reason: keyof typeof ACTIVE_HOLDER_FACTS;
+  readonly isWatched: boolean;
+}): { readonly fact: string; readonly whom: string } {
+  const whom = `an active holder${active.isWatched ? "" : ", or a later holder with this value"}`;
+  return { fact: ACTIVE_HOLDER_FACTS[active.reason], whom };
 }

@@ -374,6 +374,10 @@ export const lockDetailSchema = lockSchema
         "The value is a number, so a removal needs a rule, and the name does not suggest data or a credential.",
       ),
     dataWarning: z.string().optional().describe("Why the key may not be a lock, for those who are about to remove it."),
+    undo: z
+      .strictObject({ fingerprint: z.string().describe("The removed holder ID."), removedAt: epochMs })
+      .optional()
+      .describe("Present if this console can restore the key for the caller."),
     diagnosis: diagnosisSchema.describe("What is known about the lock, for display."),
     advice: adviceSchema.describe("What an operator should do."),
     rulesUnavailable: z

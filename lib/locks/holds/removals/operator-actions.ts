@@ -97,6 +97,13 @@ export function readAction(
   };
 }
 
+const restoredSchema = z.object({ fingerprints: z.array(z.string()) }).catch({ fingerprints: [] });
+
+/** The fingerprints whose removal an audit entry has undone. */
+export function readRestored({ action, details }: AuditEntry): readonly string[] {
+  return action === "lock.restored" ? restoredSchema.parse(details).fingerprints : [];
+}
+
 export function isRemoved({ result }: TokenRemoval["nodes"][number]): boolean {
   return result === "deleted" || result === "revoked";
 }

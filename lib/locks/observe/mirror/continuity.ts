@@ -51,7 +51,7 @@ interface Entry {
   urgentUntil: number;
 }
 
-export type KeyTimes = Readonly<Pick<Entry, "key" | "since" | "reportedAt" | "rewrittenAt">>;
+export type KeyTimes = Readonly<Pick<Entry, "key" | "since" | "reportedAt" | "rewrittenAt" | "reports">>;
 
 /**
  * Tells a renewal from a release and a new acquire with the same value, on one node. An action needs that after its
