@@ -34,8 +34,8 @@ const BULL_LOCK = {
     return at !== -1 && words.length - at >= BULL_WORDS_MIN;
   },
 };
-/** `<worker>:<number>`: the tokens of BullMQ's workers. */
-export const WORKER_TOKEN = /^([0-9a-f]{8})-[0-9a-f-]{27}:\d+$/;
+/** `<worker>:<count>`: the tokens of BullMQ's workers. Python's UUID has no hyphens. A longer number is a time. */
+export const WORKER_TOKEN = /^([0-9a-f]{8})(?:-[0-9a-f-]{27}:\d+|[0-9a-f]{24}:\d{1,9})$/;
 const STALLED_REASON =
   "Without its lock the job looks stalled and the queue runs it a second time. Use the queue's own tooling.";
 

@@ -59,6 +59,9 @@ describe("a string is recognised", () => {
     ["bull:mail:17:lock", `${UUID}:3`, "bullmq certain one_server"],
     ["{bull}:mail:17:lock", `${UUID}:3`, "bullmq certain one_server"],
     ["my:mail:17:lock", `${UUID}:3`, "bullmq probable one_server"],
+    // Python's worker.
+    ["bull:mail:17:lock", `${UUID.replaceAll("-", "")}:3`, "bullmq certain one_server"],
+    ["{shop}:mail:17:lock", `${UUID.replaceAll("-", "")}:3`, "bullmq probable one_server"],
     // Of a job scheduler, of a prefix with a colon, and with a token of the user's own.
     ["bull:mail:repeat:daily:1764550000000:lock", `${UUID}:3`, "bullmq certain one_server"],
     ["app:bull:mail:17:lock", `${UUID}:3`, "bullmq certain one_server"],
