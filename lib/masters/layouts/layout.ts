@@ -201,7 +201,7 @@ export interface StringLayout
   /** Steps after the key was deleted, to notify waiters. */
   readonly wake?: (key: string, value: Bytes) => readonly ReleaseStep[];
   /** Why it must not be released from outside. */
-  readonly refusal?: string;
+  readonly refusal?: string | ((key: string) => string);
   /** Whether an operator can revoke the lock by replacing its value. Defaults to true unless there is a `refusal`. */
   readonly isRevocable?: boolean;
   /**
@@ -240,7 +240,7 @@ export function stringLayout(layout: StringLayout): Layout {
         owner: value,
         isRevocable: layout.isRevocable ?? refusal === undefined,
         release() {
-          if (refusal !== undefined) return refused(refusal);
+          if (refusal !== undefined) return refused(typeof refusal === "string" ? refusal : refusal(key));
           return value === null ? refused("Its value is too long to be compared.") : deleted(key, value);
         },
       };

@@ -142,8 +142,6 @@ const distributedLockReaders: Layout = {
 };
 
 const SIDEKIQ_JOB_ID = /^[0-9a-f]{24}$/;
-const SIDEKIQ_REFUSAL =
-  "Several keys of sidekiq-unique-jobs must change together. If the job is gone, delete the digest in the gem's web UI or with `SidekiqUniqueJobs::Digests`.";
 const UNIQUE_JOB: Usage = {
   purpose: "unique",
   setsNoTtl: true,
@@ -151,6 +149,20 @@ const UNIQUE_JOB: Usage = {
     "delete the lock on the Locks tab of Sidekiq's web UI, or call `SidekiqUniqueJobs::Digests.new.delete_by_digest` with the key without `:LOCKED`",
 };
 const WHILE_EXECUTING: Usage = { ...UNIQUE_JOB, purpose: "mutex" };
+
+/** The digest in a lock's name, as a Ruby string. Every byte that Ruby or a terminal could interpret is escaped. */
+function quoteDigest(key: string): string {
+  const escapeByte = (byte: string): string => `\\x${byte.charCodeAt(0).toString(16).padStart(2, "0")}`;
+  return `"${bytesOf(key.slice(0, key.lastIndexOf(":"))).replace(/[^\w:.{}/-]/g, escapeByte)}"`;
+}
+
+/** `Digests` also deletes the keys of an expiring lock, and unlike `ExpiringDigests` it exists in every version. */
+function explainSidekiqRefusal(key: string): string {
+  const digest = quoteDigest(key);
+  const call = key.endsWith(":EXISTS") ? `del(digest: ${digest})` : `new.delete_by_digest(${digest})`;
+  const note = key.startsWith("uniquejobs:") ? "" : " Leave out a prefix that redis-namespace adds.";
+  return `Several keys of sidekiq-unique-jobs must change together.${note} If the job is gone, run in the application's Ruby console: \`SidekiqUniqueJobs::Digests.${call}\``;
+}
 
 const sidekiq: Layout = {
   id: "sidekiq-unique-jobs",
@@ -167,7 +179,7 @@ const sidekiq: Layout = {
       holderLabel: jobs.length === 1 ? `job ${jobs[0]}` : countOf(sample.elements?.size ?? 0, "job"),
       usage: sample.key.endsWith(":RUN:LOCKED") ? WHILE_EXECUTING : UNIQUE_JOB,
       owner: jobs.length === 0 ? bytesOf(sample.key) : jointOwner(jobs),
-      release: () => refused(SIDEKIQ_REFUSAL),
+      release: () => refused(explainSidekiqRefusal(sample.key)),
     };
   },
 };
@@ -189,7 +201,7 @@ function sidekiq6(purpose: "unique" | "mutex"): Layout {
       howToClear:
         "delete the lock on the Unique Digests tab of Sidekiq's web UI, or call `SidekiqUniqueJobs::Digests.del(digest: KEY)` with the key without `:EXISTS`",
     },
-    refusal: SIDEKIQ_REFUSAL,
+    refusal: explainSidekiqRefusal,
   });
 }
 

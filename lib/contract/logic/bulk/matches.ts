@@ -97,6 +97,7 @@ interface Skipped {
 }
 
 const MESSAGES_MAX = 5;
+const CALLS_MAX = 100;
 
 interface StatusGroup {
   readonly status: LockStatusKind;
@@ -168,7 +169,7 @@ export function planMatches(
       reason,
       label: SKIP_LABELS[reason],
       count: own.length,
-      messages: [...new Set(given)].slice(0, MESSAGES_MAX),
+      messages: joinCalls([...new Set(given)]).slice(0, MESSAGES_MAX),
     };
   });
   return {
@@ -181,6 +182,18 @@ export function planMatches(
     mayBeData: found.filter((each) => isIncluded(each) && each.target.isLock).length,
     skipped: skipped.filter(({ count }) => count > 0),
   };
+}
+
+/** Makes one message of those that differ only in the call, in backquotes, with which they end. */
+function joinCalls(messages: readonly string[]): string[] {
+  return Array.from(
+    groupedBy(messages, (text) => text.replace(/`[^`]+`$/, "")),
+    ([lead, texts]) => {
+      const calls = texts.slice(0, CALLS_MAX).map((text) => text.slice(lead.length + 1, -1));
+      const rest = texts.length > CALLS_MAX ? ` Then preview again for the other ${texts.length - CALLS_MAX}.` : "";
+      return calls[0] ? `${lead}\`${calls.join("; ")}\`${rest}` : lead;
+    },
+  );
 }
 
 function groupByStatus(candidates: readonly Candidate[], included: readonly LockStatusKind[]): StatusGroup[] {
