@@ -62,9 +62,9 @@ export class ListedServers {
     return { others, sentinels: this.#lists.views };
   }
 
-  async refresh(needsErrors: boolean): Promise<void> {
+  async refresh(needsErrors: boolean, isUrgent = false): Promise<void> {
     // A request joins the routine rounds, unless they have not begun or are slowed down.
-    if (systemClock.now() - this.#roundAt > 2 * READ_EVERY_MS) await this.#startRound();
+    if (isUrgent || systemClock.now() - this.#roundAt > 2 * READ_EVERY_MS) await this.#startRound();
     else if (this.#lists.views.length === 0 || this.#timer === undefined) await this.#round;
     if (!needsErrors || ![...this.#connections.values()].some(({ needsSecondReading }) => needsSecondReading)) return;
     await sleep(Math.max(0, this.#roundAt + SECOND_READING_MS - systemClock.now()));

@@ -43,8 +43,8 @@ export class NodeReplication implements Replication {
     return [{ primary, offsets, onlineAt, failover, others: [], ...this.#listed?.list() }];
   }
 
-  async refresh(needsErrors = false): Promise<void> {
-    await this.#listed?.refresh(needsErrors);
+  async refresh(needsErrors = false, isUrgent = false): Promise<void> {
+    await this.#listed?.refresh(needsErrors, isUrgent);
   }
 
   async readKey(address: string, resource: string): Promise<KeyOnServer | null> {

@@ -112,8 +112,9 @@ export interface Replication {
    * Brings the readings up to date within a second, and keeps them so from then on.
    *
    * @param needsErrors also waits for a second reading, if that is needed to tell whether READONLY errors are rising
+   * @param isUrgent reads now, however recent the last readings are
    */
-  refresh(needsErrors?: boolean): Promise<void>;
+  refresh(needsErrors?: boolean, isUrgent?: boolean): Promise<void>;
   /** Reads one key on a server that Sentinels list; null if that is not possible or allowed. */
   readKey(address: string, resource: string): Promise<KeyOnServer | null>;
 }

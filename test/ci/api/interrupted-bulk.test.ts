@@ -64,9 +64,12 @@ test("a failover that brings keys back is named", async () => {
     link.retarget(replica.port);
     await until(() => cluster.inventory.serverEvents.list().length > 0, "the console to see the new server");
   });
-  expect(items[0].answer.outcome).toBe("expired");
+  expect(items[0].answer.outcome).toBe("partial");
   expect(await replica.client.exists(KEYS[0] ?? "")).toBe(1);
-  expect(listBulkCaveats(items)).toEqual([expect.stringMatching(/^Node a .*failed over.* during this action/)]);
+  expect(listBulkCaveats(items)).toEqual([
+    expect.stringMatching(/^Node a .*failed over.* during this action/),
+    expect.stringContaining(`At least ${await replica.client.exists(KEYS)} keys are back`),
+  ]);
 });
 
 test("without a fault there is nothing to add", async () => {

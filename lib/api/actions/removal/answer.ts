@@ -19,6 +19,7 @@ const warningSchema = z
         "connection_open",
         "connection_unknown",
         "failover",
+        "key_back",
       ])
       .describe("Type of risk."),
     text: z.string(),

@@ -9,10 +9,13 @@ import {
   HOLDER_ITEMS_MAX,
   type Input,
   LOCK_STATUSES,
+  listBulkCaveats,
   mayChange,
   refusedField,
 } from "@/lib/contract";
 import { withLinkedSignal } from "@/lib/engine/core";
+import { fingerprintOfBytes } from "@/lib/engine/redis";
+import { type Master, toKeySample } from "@/lib/masters";
 import type { ActionContext } from "../context";
 import {
   dryRunSchema,
@@ -30,6 +33,7 @@ import { offerEmergencyCommand } from "./emergency";
 import { forceExpireAnswerSchema, forceExpireHold } from "./force-expire";
 import { holdIdSchema } from "./hold-id";
 import { readLatestForceExpires } from "./key-ages";
+import { readNode } from "./read-nodes";
 import { mayHaveChanged } from "./report";
 import type { RemovalRequest } from "./request";
 import { revokeAnswerSchema, revokeHold } from "./revoke";
@@ -234,9 +238,9 @@ async function actOnPermitted<Answer extends Changed>(
   const statuses = body.statuses === "any" ? undefined : (body.statuses ?? DEFAULT_STATUSES);
   const failures: unknown[] = [];
   let applied: BulkItem<Answer>[] = [];
-  const run = async (): Promise<Done<BulkItem<Answer>[]>> => {
+  const notes: Record<string, unknown>[] = [];
+  const run = async (): Promise<BulkItem<Answer>[]> => {
     const results: BulkItem<Answer>[] = [];
-    const notes: Record<string, unknown>[] = [];
     // A holder may have recovered since the last poll.
     if (statuses !== undefined && !dryRun) await context.cluster.inventory.clients.decide(() => false);
     const latest =
@@ -257,14 +261,14 @@ async function actOnPermitted<Answer extends Changed>(
     const why = context.console.stopping.aborted ? "The console is shutting down." : "The action was stopped.";
     const error = { code: "stopping", message: `${why} This lock was not changed.` };
     const rest = items.slice(results.length).map(({ resource }) => ({ resource, answer: null, error }));
-    return { answer: [...results, ...rest], outcome: outcomeOf(results, items.length), details: { items: notes } };
+    return [...results, ...rest];
   };
   // Thrown only when the outcome is in the record, which says what was done.
   const checked = (results: BulkItem<Answer>[]) => {
     if (failures.length > 0) throw failures[0];
     return { items: results };
   };
-  if (dryRun) return checked((await run()).answer);
+  if (dryRun) return checked(await run());
   const resources = items.map(({ resource }) => resource);
   const intent = {
     action,
@@ -274,10 +278,16 @@ async function actOnPermitted<Answer extends Changed>(
   };
   try {
     const results = await recorded(context, intent, async () => {
-      const addWarnings = watchServers(context);
+      const endWatch = watchServers(context);
       const done = await run();
-      applied = done.answer.map((item) => ({ ...item, answer: item.answer && addWarnings(item.answer) }));
-      return { ...done, answer: applied, details: { resources, ...done.details } };
+      const check = await endWatch();
+      applied = await Promise.all(
+        done.map(async (item, index) => ({ ...item, answer: item.answer && (await check(item.answer, items[index])) })),
+      );
+      const caveats = listBulkCaveats(applied);
+      const noted = notes.map((note, index) => ({ ...note, outcome: applied[index]?.answer?.outcome ?? note.outcome }));
+      const details = { resources, ...(caveats.length > 0 && { failover: caveats.join(" ") }), items: noted };
+      return { answer: applied, outcome: outcomeOf(applied), details };
     });
     return checked(results);
   } catch (cause) {
@@ -304,27 +314,52 @@ function explainDefault<Answer>(item: BulkItem<Answer>): BulkItem<Answer> {
   return { ...item, error: { ...item.error, message: `${item.error.message} ${next}` } };
 }
 
+const KEY_BACK: Warning = { kind: "key_back", text: "The key has the removed value again." };
+
 /**
  * A failover or restart can undo changes that a node has confirmed. Call this before the first change.
  *
- * @returns adds a warning to an answer for each of its changed nodes that has been replaced or lost since
+ * @returns call it after the last change, for a function that checks one answer against the replaced or lost nodes
  */
-function watchServers({ cluster: { masters, inventory, wallClock } }: ActionContext) {
+function watchServers(context: ActionContext) {
+  const { masters, inventory, layouts, wallClock } = context.cluster;
   const since = wallClock();
   const runIds = new Map(masters.map((master) => [master.id, master.status().runId]));
-  const warnOf = (master: (typeof masters)[number]): Warning[] => {
+  const findReplacement = (master: Master) => {
     const { state, runId } = master.status();
+    // Sentinels promote a replica seconds before they stop the old primary, which confirms changes until then.
+    const groups = inventory.servers.assess().filter((each) => each.master === master);
+    const promoted = groups.flatMap(({ group }) => group.servers).find(({ role }) => role === "second_primary");
     const isFailover = inventory.serverEvents
       .list()
       .some(({ kind, nodes, until }) => kind === "failover" && nodes.includes(master.id) && until >= since);
-    if (!isFailover && state !== "down" && runId === runIds.get(master.id)) return [];
-    const what = isFailover ? "failed over" : "may have failed over or restarted";
+    if (!isFailover && !promoted && state !== "down" && runId === runIds.get(master.id)) return [];
+    const what = isFailover || promoted ? "failed over" : "may have failed over or restarted";
     const text = `Node ${master.id} ${what} during this action, which can undo its changes. Check which locks are back.`;
-    return [{ kind: "failover", text }];
+    return { master, promoted: promoted?.address, warning: { kind: "failover", text } satisfies Warning };
   };
-  return <Answer extends Changed>(answer: Answer): Answer => {
-    const changed = masters.filter(({ id }) => answer.nodes.some((each) => each.node === id && mayHaveChanged(each)));
-    return { ...answer, warnings: [...(answer.warnings ?? []), ...changed.flatMap(warnOf)] };
+  const readFingerprint = async (resource: string, master: Master, promoted?: string): Promise<string | null> => {
+    const other = promoted === undefined ? null : await master.replication?.readKey(promoted, resource);
+    const key = other?.key ?? (await readNode(context, master, resource)).key;
+    const sample = key && toKeySample(key, wallClock());
+    const owner = sample && (layouts.identify(sample)?.owner ?? sample.value);
+    return owner === null ? null : fingerprintOfBytes(owner);
+  };
+  return async () => {
+    await inventory.servers.refresh(false, true);
+    const replaced = masters.flatMap(findReplacement);
+    return async <Answer extends Changed>(answer: Answer, lock?: BulkBody["items"][number]): Promise<Answer> => {
+      const own = replaced.filter(({ master }) =>
+        answer.nodes.some((each) => each.node === master.id && mayHaveChanged(each)),
+      );
+      if (lock === undefined || own.length === 0) return answer;
+      const found = await Promise.all(
+        own.map(({ master, promoted }) => readFingerprint(lock.resource, master, promoted)),
+      );
+      const warnings = [...(answer.warnings ?? []), ...own.map(({ warning }) => warning)];
+      if (!found.includes(lock.fingerprint)) return { ...answer, warnings };
+      return { ...answer, outcome: "partial", warnings: [...warnings, KEY_BACK] };
+    };
   };
 }
 
@@ -357,8 +392,8 @@ async function actOnOne<Answer extends Changed>(
 }
 
 /** The outcome that all locks share, `none` when none was changed, else `partial`. */
-function outcomeOf(results: readonly BulkItem<Changed>[], all: number): string {
+function outcomeOf(results: readonly BulkItem<Changed>[]): string {
   const outcomes = new Set(results.map(({ answer }) => answer?.outcome ?? "none"));
   const [only = "none"] = outcomes;
-  return outcomes.size <= 1 && (only === "none" || results.length === all) ? only : "partial";
+  return outcomes.size <= 1 ? only : "partial";
 }

@@ -72,11 +72,13 @@ interface BulkResult {
   readonly error?: { readonly code: string; readonly message: string } | null;
 }
 
-/** What the counts of a bulk action leave out, each once: a failover during it, or that it is not recorded yet. */
+/** What the counts of a bulk action leave out, each once: a failover and the keys that are back, or a missing record. */
 export function listBulkCaveats(results: readonly BulkResult[]): string[] {
   const texts = results.flatMap(({ answer, error }) => [
     ...(answer?.warnings ?? []).flatMap(({ kind, text }) => (kind === "failover" ? text : [])),
     ...(answer !== null && error?.code === "not_recorded" ? [error.message] : []),
   ]);
-  return [...new Set(texts)];
+  const { length } = results.filter(({ answer }) => answer?.warnings?.some(({ kind }) => kind === "key_back"));
+  const back = `At least ${countOf(length, "key")} ${length === 1 ? "is" : "are"} back. Preview again after the failover.`;
+  return [...new Set(texts), ...(length > 0 ? [back] : [])];
 }

@@ -39,8 +39,8 @@ export class NodeServers {
   }
 
   /** See `Replication.refresh`. */
-  async refresh(needsErrors = false): Promise<void> {
-    await Promise.all(this.#masters.map((master) => master.replication?.refresh(needsErrors)));
+  async refresh(needsErrors = false, isUrgent = false): Promise<void> {
+    await Promise.all(this.#masters.map((master) => master.replication?.refresh(needsErrors, isUrgent)));
   }
 
   /** Since when a node has had two primaries as of the last assessment, in Unix milliseconds; undefined if it has not. */
