@@ -22,7 +22,7 @@ export {
   NO_TTL,
 } from "./holds/removals/key-decision";
 export { isRemovedEngineToken } from "./holds/removals/old-keys";
-export { entriesByLock, type StoredRecord } from "./holds/removals/operator-actions";
+export { addLostOutcomes, entriesByLock, NO_OUTCOME, type StoredRecord } from "./holds/removals/operator-actions";
 export { Inventory } from "./inventory";
 export type { InventoryOptions } from "./loop/options";
 export type { LockDifference } from "./loop/publisher";

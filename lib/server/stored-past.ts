@@ -2,7 +2,7 @@ import { OTHER_PATTERNS } from "@/lib/contract";
 import type { Store } from "@/lib/database";
 import { type Clocks, waitAtMost } from "@/lib/engine/core";
 import { listPatterns, listPatternsOf, readLearned, readRecentHolds } from "@/lib/history";
-import { Families, type Inventory, isMaskedName } from "@/lib/locks";
+import { addLostOutcomes, Families, type Inventory, isMaskedName } from "@/lib/locks";
 import type { OpenRecord } from "./record";
 import { log } from "./telemetry/log";
 
@@ -48,7 +48,7 @@ export function createPastLoader(
     for (const { name } of expectations) loaded.add(name);
     for (const action of ["lock.force_expired", "lock.revoked", "lock.restored", "lock.traced"]) {
       const entries = await audit.list({ action, from: wallClock() - PERIOD_MS, limit: ENTRIES_MAX });
-      for (const entry of entries.toReversed()) record.noteAction(entry, true, isWanted);
+      for (const entry of addLostOutcomes(entries).toReversed()) record.noteAction(entry, true, isWanted);
     }
     isComplete ||= resources === undefined;
     if (isComplete) loaded.clear();

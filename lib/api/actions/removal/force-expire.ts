@@ -31,7 +31,7 @@ import {
   type StateBefore,
 } from "./report";
 import type { RemovalRequest } from "./request";
-import { listStoredRecords } from "./stored-records";
+import { listIntendedRecords, listStoredRecords } from "./stored-records";
 import { prepareUndo } from "./undo";
 import { type VerifiedTarget, verifyTarget } from "./verify-target";
 
@@ -84,7 +84,7 @@ export const forceExpire = endpoint("POST /locks/{id}/force-expire", {
     };
     const request = { ...body, resource };
     if (dryRun) return (await expire(request)).answer;
-    const details = { fingerprint, nodes, ...(oldKeysOnly && { oldKeysOnly }) };
+    const details = { fingerprint, nodes, ...(oldKeysOnly ? { oldKeysOnly } : listIntendedRecords(context, request)) };
     try {
       return await recorded(context, { action: "lock.force_expired", target: resource, reason, details }, () =>
         expire(request),

@@ -3,7 +3,7 @@
 import { AppError, type AuditEntry, groupedBy } from "@/lib/contract";
 import { waitAtMost } from "@/lib/engine/core";
 import { parseToken } from "@/lib/engine/redis";
-import { entriesByLock, type KeyAges } from "@/lib/locks";
+import { addLostOutcomes, entriesByLock, type KeyAges } from "@/lib/locks";
 import type { ActionContext } from "../context";
 import type { NodeResult } from "./answer";
 import { createNoOldKeyError } from "./read-nodes";
@@ -45,7 +45,8 @@ export async function readForceExpires(
     () => null,
   );
   if (lists == null && oldKeysOnly) throw new AppError("record_unavailable", NO_RECORD);
-  return [...new Map(lists?.flat().map((entry) => [entry.id, entry])).values()];
+  const [latest = [], partial = []] = lists ?? [];
+  return [...new Map([...partial, ...addLostOutcomes(latest)].map((entry) => [entry.id, entry])).values()];
 }
 
 /** For a list: the latest force-expires of all locks, by lock. One query serves the whole list. */

@@ -4,8 +4,10 @@ import { NO_TTL, type StoredRecord } from "@/lib/locks";
 import type { ActionContext } from "../context";
 import type { NodeResult } from "./answer";
 import { readClock } from "./hold-check";
+import { findRecord, nameNode, parseHoldId } from "./hold-id";
 import { findExpiry } from "./key-ages";
 import type { TargetNode } from "./read-target";
+import type { RemovalRequest } from "./request";
 import type { VerifiedTarget } from "./verify-target";
 
 /** Expiry times that are this close are listed once. */
@@ -33,6 +35,28 @@ export function listStoredRecords(
     return { ...record, node: node.master.id, ...(result === "unreachable" && { at: Math.ceil(at + epochOffsetMs) }) };
   });
   return { records, expiries: expiries.map((time) => (Number.isFinite(time) ? Math.round(time) : null)) };
+}
+
+/** The same for the intent, from the hold ID, in case the process dies between two nodes. */
+export function listIntendedRecords(
+  context: ActionContext,
+  { resource, fingerprint, holdId, expiry, nodes }: RemovalRequest,
+): Partial<ReturnType<typeof listStoredRecords>> {
+  const { masters, wallClock } = context.cluster;
+  const hold = holdId === undefined ? null : parseHoldId(holdId);
+  const willBeRefused = hold !== null && (hold.fingerprint !== fingerprint || (hold.isAlive && expiry !== "any"));
+  if (masters.length === 1 || willBeRefused) return {};
+  const clock = masters.find((master) => nameNode(master) === hold?.clock);
+  const offsetMs = clock === undefined ? 0 : wallClock() - readClock(context, clock, resource);
+  const at = hold === null ? undefined : Math.round(hold.at + offsetMs);
+  const selected = masters.filter(({ id }) => nodes?.includes(id) ?? true);
+  const records = selected.map((master): StoredRecord => {
+    const record = hold === null ? ({ kind: "unread" } as const) : findRecord(hold, master);
+    const expiresAt = record.kind === "shown" && record.expiries.length === 1 ? record.expiries[0] : undefined;
+    return { node: master.id, kind: record.kind, expiresAt, at };
+  });
+  const ends = hold?.expiry ?? [NO_TTL];
+  return { records, expiries: ends.map((time) => (time === NO_TTL ? null : Math.round(time + offsetMs))) };
 }
 
 /** The preview's record, unless the operator accepted a renewal, or the hold was seen to end. */

@@ -1,7 +1,7 @@
 // Step 2 of a removal: decides which keys to change, and refuses before any has changed if somebody is at work.
 
 import { AppError } from "@/lib/contract";
-import type { KeyRecord } from "@/lib/locks";
+import { type KeyRecord, NO_OUTCOME } from "@/lib/locks";
 import type { Master } from "@/lib/masters";
 import type { ActionContext } from "../context";
 import { type ActiveHolder, findActiveHolder, refuseActiveHolder } from "./active-holder";
@@ -50,6 +50,9 @@ export async function verifyTarget(context: ActionContext, request: RemovalReque
   const aged = addKeyAges(context, request, found, expiries);
   const selected = selectNodes(aged, request);
   if (oldKeysOnly && !selected.some(({ hasTarget }) => hasTarget)) throw refuseFinishing(aged);
+  // A request without an outcome may not have passed this check.
+  if (oldKeysOnly && aged.ages.keys.some(({ unfinished }) => unfinished?.outcome === NO_OUTCOME))
+    refuseData(context, { ...request, oldKeysOnly: false }, found);
   const given = holdId === undefined ? null : parseHoldId(holdId);
   if (given !== null && given.fingerprint !== request.fingerprint) throw createEndedError(aged);
   const previewed = preview === null ? given : recordPreview(context, preview, selected);

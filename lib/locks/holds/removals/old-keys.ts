@@ -15,7 +15,7 @@ import type { ViewContext } from "../../observe/context";
 import { earliestEnd, type NodeKeyState } from "../../observe/mirror/key-state";
 import type { HoldState } from "../state";
 import { EXPIRY_SPREAD_MS, isFixedEnd, isOneOf, type KeyDecision, NO_TTL } from "./key-decision";
-import type { TokenRemoval } from "./operator-actions";
+import { NO_OUTCOME, type TokenRemoval } from "./operator-actions";
 
 /** Covers round trips and clock differences between two readings of one expiry. */
 export const EXPIRY_READING_ERROR_MS = 1000;
@@ -195,6 +195,12 @@ function decideAgain(
   // A key was kept because it may have been a later hold's.
   if (record.kind === "spared" || findResult(removal, key.node)?.isKept || expiresAt === NO_TTL) return null;
   if (isWrittenSince(key, removal) || mayBeLaterHold(key, removal, keys, own)) return null;
+  // Without an outcome, every node may have been cleared. A later hold would then have all of them, or a fixed end.
+  const isCut = keys.some(
+    ({ node, isRead, fingerprint }) =>
+      isRead && fingerprint !== key.fingerprint && findRecord(removal, node)?.kind === "shown",
+  );
+  if (removal.outcome === NO_OUTCOME && (!isCut || isFixedEnd(record.expiresAt ?? NO_TTL))) return null;
   // A reading that comes from a TTL can offer a removal, but not decide one.
   const errorMs = EXPIRY_TOLERANCE_MS + (key.exactExpiry === undefined ? key.errorMs + NODE_CLOCK_ERROR_MS : 0);
   if (record.expiresAt !== undefined)

@@ -97,6 +97,25 @@ export function readAction(
   };
 }
 
+/** The outcome of a force-expire that has only an intent. */
+export const NO_OUTCOME = "unknown";
+
+/**
+ * Replaces each intent that has records but no outcome by an outcome that has missed every node: its process may have
+ * died between two of them.
+ *
+ * @param entries the latest ones, so that no outcome is cut off
+ */
+export function addLostOutcomes(entries: readonly AuditEntry[]): AuditEntry[] {
+  const ended = new Set(entries.flatMap(({ phase, correlationId }) => (phase === "outcome" ? correlationId : [])));
+  return entries.map((entry) => {
+    const records = ended.has(entry.correlationId) ? undefined : detailsSchema.parse(entry.details).records;
+    if (records === undefined) return entry;
+    const nodes = records.map(({ node }) => ({ node, result: "unreachable" }));
+    return { ...entry, phase: "outcome", outcome: NO_OUTCOME, details: { ...Object(entry.details), nodes } };
+  });
+}
+
 const restoredSchema = z.object({ fingerprints: z.array(z.string()) }).catch({ fingerprints: [] });
 
 /** The fingerprints whose removal an audit entry has undone. */
