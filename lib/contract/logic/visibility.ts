@@ -136,7 +136,14 @@ export function namesHiddenKey(
 }
 
 /** The fields of an audit entry's details that are derived from a key's value. */
-const VALUE_FIELDS: readonly string[] = ["fingerprint", "holdId", "isUnique", "offersSameForm", "client"];
+const VALUE_FIELDS: readonly string[] = [
+  "fingerprint",
+  "fingerprints",
+  "holdId",
+  "isUnique",
+  "offersSameForm",
+  "client",
+];
 
 /** A finding of a trace may name other locks. */
 export function maySeeFinding(
