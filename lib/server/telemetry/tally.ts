@@ -17,6 +17,7 @@ const LOCK_OUTCOMES: Readonly<Record<string, readonly string[]>> = {
   "lock.lost": ["lost"],
   "lock.force_expired": ["expired", "partial", "none"],
   "lock.revoked": ["revoked", "partial", "none"],
+  "lock.restored": ["restored"],
   "lock.release_requested": ["released", "still_held", "not_delivered"],
   "lock.traced": ["traced", "cancelled"],
 };
