@@ -95,7 +95,7 @@ type BulkInput = Pick<Input<unknown, unknown, BulkBody>, "body" | "signal">;
 const doubtSchema = z
   .object({
     doubt: z.enum(["no_preview", "active_holder", "may_be_data", "working"]).describe("What the request must add."),
-    activeHolder: activeHolderSchema.optional(),
+    activeHolder: activeHolderSchema.optional().describe("Only with `active_holder`."),
   })
   .meta({ title: "RemovalDoubt" });
 

@@ -23,7 +23,7 @@ const EXPIRED = "The key would have expired by now. Nothing was changed.";
 
 const undoAnswerSchema = z
   .strictObject({
-    outcome: z.literal("restored"),
+    outcome: z.literal("restored").describe("The key has its value again."),
     remainingMs: z.number().nonnegative().nullable().describe("TTL of the restored key (ms); null without one."),
   })
   .meta({ title: "UndoResult" });

@@ -375,7 +375,10 @@ export const lockDetailSchema = lockSchema
       ),
     dataWarning: z.string().optional().describe("Why the key may not be a lock, for those who are about to remove it."),
     undo: z
-      .strictObject({ fingerprint: z.string().describe("The removed holder ID."), removedAt: epochMs })
+      .strictObject({
+        fingerprint: z.string().describe("The removed holder ID."),
+        removedAt: epochMs.describe("When the key was removed (Unix ms)."),
+      })
       .optional()
       .describe("Present if this console can restore the key for the caller."),
     diagnosis: diagnosisSchema.describe("What is known about the lock, for display."),
