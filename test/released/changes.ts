@@ -37,5 +37,13 @@ export const CHANGES: { [Name in keyof Entries]: Change<Entries[Name]>[] } = {
   "serve-flags": [],
   exports: [],
   metrics: [],
-  openapi: [{ step: "no longer have `needsGuard`", affects: (line) => line.includes("needsGuard") }],
+  openapi: [
+    { step: "no longer have `needsGuard`", affects: (line) => line.includes("needsGuard") },
+    { step: "no longer have `mayRepeat`", affects: (line) => line.includes(" .mayRepeat") },
+    { step: "a warning's `isPrevented`", affects: (line) => line.includes(" .isPrevented") },
+    {
+      step: "the warnings `constant_value`, `holders_indistinguishable` and `not_watched`",
+      affects: (line) => / \.warnings .* enum=(constant_value|holders_indistinguishable|not_watched)$/.test(line),
+    },
+  ],
 };

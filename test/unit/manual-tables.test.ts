@@ -14,7 +14,7 @@ interface OpenApiDocument {
 
 /** The endpoints that scripts commonly call. The manual refers to the OpenAPI document for the others. */
 const COMMON_PATH =
-  /^\/api\/v1\/(locks(\/\{id\}|\/bulk)?(\/(extend|release|force-expire|revoke|request-release|holds))?|cluster|causes|alerts(\/mutes)?|rules|audit|events)$/;
+  /^\/api\/v1\/(locks(\/\{id\}|\/bulk)?(\/(extend|release|force-expire|revoke|undo|request-release|holds))?|cluster|causes|alerts(\/mutes)?|rules|audit|events)$/;
 
 function listCommands(): string {
   const rows = Object.entries({ ...COMMANDS, ...PARSER_COMMANDS }).map(([name, { takes, summary }]) => [
