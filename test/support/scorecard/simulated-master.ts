@@ -395,6 +395,7 @@ export class SimulatedMaster implements Master {
   restoreFence = rejectWrite;
   releaseLock = rejectWrite;
   compareAndSwap = rejectWrite;
+  writeIfAbsent = rejectWrite;
   grantNextWaiter = rejectWrite;
   bootstrap = rejectWrite;
   drain = rejectWrite;

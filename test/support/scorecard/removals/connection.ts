@@ -61,7 +61,7 @@ interface Change {
   readonly lock: string;
   readonly value: unknown;
   readonly expiresAt: readonly number[] | undefined;
-  readonly isUntouched: (() => Promise<boolean>) | undefined;
+  readonly isUntouched: ((isGuarded: boolean) => Promise<boolean>) | undefined;
   readonly apply: (server: SimulatedMaster) => void;
 }
 
@@ -175,6 +175,13 @@ export function connect(world: World, master: SimulatedMaster, network: Network,
       const apply = (server: SimulatedMaster) => server.set(lock, replacement.toString(), server.remainingMs(lock));
       return change({ lock, value: seen.toString(), expiresAt, isUntouched, apply });
     },
+    writeIfAbsent: (lock, value, ttlMs) =>
+      sendChange(() => {
+        if (master.getKey(lock) !== undefined) return { kind: "changed" };
+        master.set(lock, value.toString(), ttlMs ?? Number.POSITIVE_INFINITY);
+        return { kind: "done" };
+      }),
+    canGuard: () => master.runId !== null,
   } satisfies Partial<Master>);
 }
 

@@ -18,10 +18,10 @@ interface Tools {
 export async function confirmSearch(
   lock: LockDetail,
   { send, pause, dice, score }: Tools,
-): Promise<Pick<Confirmation, "preview" | "action" | "skipsUnverifiable"> | null> {
+): Promise<Pick<Confirmation, "preview" | "action"> | null> {
   const { holder, resource } = lock;
   if (holder === null) return null;
-  const skipsUnverifiable = dice.chance(0.8);
+  const accepted = { activeHolders: dice.chance(0.3), areLocks: true };
   const runPreview = async () => {
     const preview = await send({ fingerprint: holder.fingerprint }, { dryRun: true });
     const found = {
@@ -33,22 +33,17 @@ export async function confirmSearch(
       isScanComplete: true,
     };
     const dryRuns = new Map([[resource, preview]]);
-    const { targets } = planMatches({ ...found, dryRuns }, LOCK_STATUSES, "connected", !skipsUnverifiable);
-    return { preview, targets, mayRepeat: () => preview.answer?.mayRepeat === true };
+    const { targets } = planMatches({ ...found, dryRuns }, LOCK_STATUSES, "connected", accepted);
+    return { preview, targets };
   };
-  const first = await runPreview();
-  const { preview } = first;
-  let [target] = first.targets;
-  if (preview.answer?.expiry === "never" && !preview.isDirect && skipsUnverifiable)
+  const { preview, targets } = await runPreview();
+  let [target] = targets;
+  if (preview.answer?.expiry === "never" && !preview.isDirect && !accepted.activeHolders)
     score.countAnswer("a search includes a key without a TTL", target !== undefined);
   if (target === undefined) return null;
   await pause();
-  // The printed command compares only the value of a token that looks unique, and says so.
-  if (first.mayRepeat() && dice.chance(0.5)) {
-    const { targets, mayRepeat } = await runPreview();
-    [target] = applyPreviewId(formatPreviewId(first.targets, first.mayRepeat), targets, mayRepeat) ?? [];
-    if (target === undefined) return null;
-  }
-  const { fingerprint, holdId, expiry } = target;
-  return { preview, action: await send({ fingerprint }, { holdId, expiry, dryRun: false }), skipsUnverifiable };
+  if (dice.chance(0.5)) [target] = applyPreviewId(formatPreviewId(targets), (await runPreview()).targets) ?? [];
+  if (target === undefined) return null;
+  const { fingerprint, holdId, expiry, isLock } = target;
+  return { preview, action: await send({ fingerprint }, { holdId, expiry, isLock, dryRun: false }) };
 }
