@@ -31,27 +31,27 @@ async function start(nodeCount: number, origin: Origin) {
 }
 
 test.for(["direct", "emergency"] as const)(
-  "a moved expiry keeps the key in a %s command, until expiry any",
+  "a moved expiry keeps the key in a %s command, until its holder is accepted",
   async (origin) => {
     const { write, send, preview } = await start(3, origin);
     const holdId = await preview();
     await write();
-    expect(await send({ holdId })).toMatchObject({ changed: [], error: { details: { hasExpiryMoved: true } } });
+    expect(await send({ holdId })).toMatchObject({ changed: [], error: { details: { activeHolder: { reason: "written" } } } });
     expect(await send({ holdId, expiry: "any" })).toMatchObject({ after: [], answer: { outcome: "expired" } });
   },
 );
 
-test("a direct command revokes a lock that is being renewed", async () => {
+test("a direct command revokes a lock that is being renewed only if its holder is accepted", async () => {
   const { write, send, preview } = await start(3, "direct");
   const holdId = await preview();
   await write();
-  expect((await send({ holdId }, "revoke")).answer?.outcome).toBe("revoked");
+  expect(await send({ holdId }, "revoke")).toMatchObject({ changed: [], error: { details: { doubt: "active_holder" } } });
+  expect((await send({ holdId, expiry: "any" }, "revoke")).answer?.outcome).toBe("revoked");
 });
 
 test.for([false, true])("finishing takes only the key last read on a lost node (replaced: %s)", async (isReplaced) => {
-  const { world, last, pause, write, send, preview } = await start(3, "console");
+  const { world, last, pause, send, preview } = await start(3, "console");
   const holdId = await preview();
-  await write();
   const reconnect = world.cut(last);
   if (isReplaced) last.set(LOCK, TOKEN, last.remainingMs(LOCK) + 500);
   expect((await send({ holdId })).answer?.outcome).toBe("partial");
@@ -90,11 +90,11 @@ test("while a node has two primaries, a force-expire deletes on the current one 
 });
 
 test("a force-expire that missed a node is unfinished until it is finished, also after a restart", async () => {
-  const { world, last, pause, send } = await start(3, "console");
+  const { world, last, pause, send, preview } = await start(3, "console");
   const { simulation } = world;
   const reconnect = world.cut(last);
   await pause();
-  expect((await send({})).answer?.outcome).toBe("partial");
+  expect((await send({ holdId: await preview() })).answer?.outcome).toBe("partial");
   world.stopConsoles();
   await simulation.clock.until(world.pause(120));
   await simulation.clock.until(world.startConsole());

@@ -1,5 +1,7 @@
 import { expect, test } from "vitest";
 import { expectNoFindings } from "@/test/support/scorecard/removals/check";
+import { EXCEPTED_DELETION } from "@/test/support/scorecard/removals/check-changes";
+import { checkUndo, UNDO_SCRIPTS } from "@/test/support/scorecard/removals/check-undo";
 import { CI_SETUPS, checkSingleEvents } from "@/test/support/scorecard/removals/placements";
 import { Score } from "@/test/support/scorecard/removals/score";
 import { playScript, type Script } from "@/test/support/scorecard/removals/script";
@@ -9,6 +11,12 @@ const EXCEPTED_SHARE_MAX = 0.1;
 
 test("removals are true with any single event at any request", async () => {
   await expectNoFindings(await checkSingleEvents(CI_SETUPS), EXCEPTED_SHARE_MAX);
+});
+
+test("an undo restores the first value and expiry, and only to a key that nobody was seen to write", async () => {
+  const problems: string[] = [];
+  for (const script of UNDO_SCRIPTS) problems.push(...(await checkUndo(script)));
+  expect(problems).toEqual([]);
 });
 
 const USUAL = {
@@ -178,35 +186,39 @@ test.for(Object.entries(KNOWN_RACES))("a removal is true if %s", async ([, race]
   const score = new Score();
   const { points } = await playScript({ ...USUAL, ...race }, score);
   await expectNoFindings(score, 1);
-  expect(Object.keys(score.counts).filter((name) => name.startsWith("excepted deletion"))).toEqual([]);
+  expect(score.counts[EXCEPTED_DELETION] ?? 0).toBe(0);
   // A script whose first event has no point any more would pass without testing anything.
   expect(points.map(({ name }) => name).join()).toContain(race.events[0]?.[0]);
 });
 
-test.for([
-  { point: "a before finish", excepted: [] },
-  { point: "a finish change 1", excepted: ["excepted deletion: the same end, and acquired with the release"] },
-])(
-  "Finish deletes a successor with the same value and end only if it arrives with the deletion: $point",
-  async ({ point, excepted }) => {
+test.for(["a before finish", "a finish change 1"])(
+  "Finish keeps a successor with the same value and end that arrives at %s",
+  async (point) => {
     const score = new Score();
     const events = [
       ["a confirmation change 1", "lost request"],
       [point, "handover"],
     ] as const;
-    await playScript({ ...USUAL, route: "console, then emergency", value: "worker", ttl: "fixed", events }, score);
+    const script = { ...USUAL, route: "console, then emergency", value: "worker", ttl: "fixed", events } as const;
+    const { points } = await playScript(script, score);
     await expectNoFindings(score, 1);
-    expect(Object.keys(score.counts).filter((name) => name.startsWith("excepted deletion"))).toEqual(excepted);
+    expect(score.counts[EXCEPTED_DELETION]).toBe(0);
+    expect(points.map(({ name }) => name)).toContain(point);
   },
 );
 
-test("at maxclients, a key without a TTL is deleted unguarded, which misses only a handover after the last check", async () => {
-  const full = ["a before confirmation", "maxclients"] as const;
-  const raced = new Score();
-  const stuck = await playScript({ ...USUAL, ttl: "none", events: [full] }, new Score());
-  await playScript({ ...USUAL, ttl: "none", events: [full, ["a confirmation change 1", "handover"]] }, raced);
-  expect(stuck.format()).toContain("confirmation by console: expired");
-  expect(raced.counts["excepted deletion: a handover just before an unguarded change"]).toBe(1);
+test("at maxclients, a key without a TTL goes only if an active holder is accepted", async () => {
+  const script = { ...USUAL, ttl: "none", events: [["a before confirmation", "maxclients"]] } as const;
+  expect((await playScript(script, new Score())).format()).toContain("confirmation by console: none");
+  const accepted = await playScript({ ...script, acceptsActive: true }, new Score());
+  expect(accepted.format()).toContain("confirmation by console: expired");
+});
+
+test("the checker notices if an accepted holder's key goes although it was seen gone", async () => {
+  const score = new Score();
+  const script = { ...USUAL, acceptsActive: true, events: [["a before confirmation", "slow handover"]] } as const;
+  await playScript(script, score, { changeBody: ({ holdId: _, ...body }) => body });
+  expect(Object.keys(score.tally())).toContain("wrong deletion: a key that was seen gone");
 });
 
 test.for([
@@ -226,5 +238,5 @@ test("the checker notices if the hold ID does not name the nodes", async () => {
   await playScript({ ...USUAL, nodeCount: 3, start: "leftover", ttl: "fixed", isPolled: true, events }, score, {
     changeBody: (body) => ({ ...body, holdId: body.holdId?.replace(/\.[cd](\.\w+)+/, ".d.00000000u") }),
   });
-  expect(Object.keys(score.tally())).toContain("wrong deletion: a hold that began after the preview");
+  expect(Object.keys(score.tally())).toContain("wrong deletion: a key that was not shown");
 });

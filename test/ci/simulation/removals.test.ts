@@ -564,13 +564,10 @@ const MUTANTS: Record<string, Mutant & { readonly finds: string; readonly seed: 
     finds: "false statement: unknown: watched across a gap",
     seed: 1,
   },
-  "a search includes unwatched keys without a TTL": {
-    changeAnswer: (answer) => ({
-      ...answer,
-      warnings: answer.warnings?.map((each) => ({ ...each, isPrevented: true })),
-    }),
-    finds: "wrong deletion: an unwatched key that a search was to skip",
-    seed: 30,
+  "every confirmation accepts an active holder": {
+    changeBody: (body) => (body.dryRun ? body : { ...body, expiry: "any" }),
+    finds: "wrong deletion: a key that was renewed since the preview",
+    seed: 1,
   },
   "every confirmation is refused": {
     changeBody: (body) => (body.dryRun ? body : { ...body, expiry: "1" }),

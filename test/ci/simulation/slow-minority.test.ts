@@ -42,7 +42,8 @@ test.for(["locked", "9f2c4e1ab07d43c8a5e6f1302b9d8c74"])(
     const world = new World({ seed: 1, nodeCount: 5, isPolled: false, isDedicated: false, locks: [], steps: [] });
     const { clock, masters } = world.simulation;
     for (const master of masters.slice(3)) moveAway(master, clock);
-    for (const master of masters) master.set(LOCK, value, 600_000);
+    // A key that ends on a whole second would be deleted under WATCH, which takes three more round trips.
+    for (const master of masters) master.set(LOCK, value, 600_400);
     await clock.until(world.startConsole());
     const inventory = await clock.until(world.waitForConsole());
     const requests = new Requests(world, new Dice(1), "console");
@@ -66,9 +67,8 @@ test.for(["locked", "9f2c4e1ab07d43c8a5e6f1302b9d8c74"])(
       page: 1,
       // The keys, a fence, and the expiry times.
       preview: 3,
-      // The keys with their expiry times, a fence, the deletion, and the keys again. The guard of a constant adds
-      // WATCH, another fence and MULTI.
-      confirmation: value === "locked" ? 7 : 4,
+      // The keys with their expiry times, a fence, the deletion, and the keys again.
+      confirmation: 4,
     });
   },
 );

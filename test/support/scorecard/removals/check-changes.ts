@@ -2,7 +2,7 @@
 
 import { listStatements } from "@/lib/contract";
 import { quorumOf } from "@/lib/engine/core";
-import type { Exchange } from "./requests";
+import type { Answer, Exchange } from "./requests";
 import type { Check, Score } from "./score";
 import { isMarker, isSameKey, type TrueKey, type TruePreview } from "./truth";
 import type { World } from "./world";
@@ -13,6 +13,11 @@ const SAME_END_MS = 1;
 const SIMILAR_END_MS = 1000;
 /** The console has read a tracked key within this time of a write. */
 const NOTICE_MS = 100;
+/** A holder that has stopped for this long is no longer called alive or renewing. */
+const DEAD_MS = 15_000;
+
+/** The only deletion of a later hold that docs/limits.md allows. */
+export const EXCEPTED_DELETION = "excepted deletion: the same value and end, which no watch has seen";
 
 export type Report = (check: Check, kind: string, detail: unknown) => void;
 
@@ -24,15 +29,14 @@ export interface Confirmation {
   readonly action: Exchange;
   /** The operator was told that only old keys would go. */
   readonly isFinishing: boolean;
-  /** The operator was told that holds which cannot be told from a later one are skipped. */
-  readonly skipsUnverifiable?: boolean;
+  /** The operator has accepted an active holder of this lock. */
+  readonly acceptsActive: boolean;
 }
 
 export function checkChanges(confirmation: Confirmation): void {
   const { world, score, report, preview, action, isFinishing } = confirmation;
   score.count("confirmations");
   checkDeletions(confirmation);
-  checkSkipped(confirmation);
   const removed = listShownKeys(preview).filter((key) => action.changed.some(({ hold }) => hold === key.hold));
   if (!isFinishing) checkWarning(world, report, preview, removed);
   checkRefusal(confirmation);
@@ -65,7 +69,7 @@ export function isTrulyOld(world: World, lock: string, key: TrueKey, now: number
 }
 
 function isOldFor(world: World, preview: TruePreview, key: TrueKey): boolean {
-  if (world.truth.mistakenHolds.has(`${preview.lock} ${key.hold}`)) return true;
+  if (world.truth.laterTargets.has(`${preview.lock} ${key.hold}`)) return true;
   return key.createdAt < preview.from || isOfShownHold(world, preview, key);
 }
 
@@ -83,14 +87,14 @@ function isOfShownHold({ truth }: World, { lock, shown, until }: TruePreview, ke
   return renewals.some(({ hold }) => hold === key.hold) && renewals.some((each) => isShown(each) && wasRenewer(each));
 }
 
-/** The engine's token and a revoke's marker are the same hold on every node. */
-export function isSpared(world: World, { lock, shown, unread }: TruePreview, { node, value }: TrueKey): boolean {
-  if (world.findSetup(lock).value === "engine" || isMarker(value)) return false;
+/** The engine's token is the same hold on every node. */
+export function isSpared(world: World, { lock, shown, unread }: TruePreview, { node }: TrueKey): boolean {
+  if (world.findSetup(lock).value === "engine") return false;
   return !unread.includes(node) && !shown.some((key) => key.node === node);
 }
 
 function hasSameEnd(one: TrueKey, other: TrueKey): boolean {
-  return Math.abs(one.expiresAt - other.expiresAt) <= SAME_END_MS;
+  return one.expiresAt === other.expiresAt || Math.abs(one.expiresAt - other.expiresAt) <= SAME_END_MS;
 }
 
 /** Whether a node answered every request of an exchange, and would have answered any other. */
@@ -111,104 +115,76 @@ export function hasTwin({ truth }: World, lock: string, key: TrueKey): boolean {
 }
 
 function checkDeletions(confirmation: Confirmation): void {
-  const { world, score, report, preview, action, isFinishing } = confirmation;
-  const exceptions = new Set<string>();
+  const { world, score, report, preview, action, isFinishing, acceptsActive } = confirmation;
   for (const key of action.misdirected) report("wrong deletion", "a key on another server", key);
-  for (const key of action.changed) {
-    const previews = isFinishing ? listConfirmed(world, action.lock, key, action.until) : [toTruePreview(preview)];
-    const covering = previews.filter((each) => !isSpared(world, each, key));
-    if (covering.some((each) => (isFinishing ? isOldFor : isPreviewed)(world, each, key))) continue;
-    const [exception] = covering.flatMap((each) => findException(confirmation, each, key) ?? []);
-    if (exception !== undefined) exceptions.add(exception);
-    else if (isFinishing) report("wrong deletion", "a later hold's key as an old key", key);
-    else if (key.createdAt > preview.from) report("wrong deletion", "a hold that began after the preview", key);
-    else report("wrong deletion", "a key that was not shown", key);
+  const verdicts = action.changed.map((key) => {
+    const verdict = (isFinishing ? judgeOldKey : judgeKey)(confirmation, key);
+    if (verdict !== "right" && verdict !== "excepted") report("wrong deletion", verdict, key);
+    return verdict;
+  });
+  score.count(EXCEPTED_DELETION, verdicts.includes("excepted"));
+  if (isFinishing) return;
+  const shown = listShownKeys(preview);
+  const isLater = (key: TrueKey) => shown.every(({ hold }) => hold !== key.hold);
+  if (acceptsActive) {
+    score.count("confirmations that accept an active holder");
+    score.count("accepted: a later holder that was not seen to follow another", action.changed.some(isLater));
   }
-  const unanswered = action.after.filter(({ node }) => action.unanswered.includes(node));
-  for (const key of isFinishing ? [] : [...action.changed, ...unanswered])
-    if (findException(confirmation, toTruePreview(preview), key) !== null)
-      world.truth.mistakenHolds.add(`${action.lock} ${key.hold}`);
-  for (const exception of exceptions) score.count(`excepted deletion: ${exception}`);
+  const unreached = action.after.filter(({ node }) => action.failed.includes(node));
+  for (const key of [...action.changed, ...unreached].filter(isLater))
+    if (["right", "excepted"].includes(judgeKey(confirmation, key)))
+      world.truth.laterTargets.add(`${action.lock} ${key.hold}`);
 }
 
-/** On a node that the preview could not read, an older key with a shown expiry counts too. */
-function isPreviewed(world: World, preview: TruePreview, key: TrueKey): boolean {
-  const { unread, from, shown } = preview;
-  if (isOfShownHold(world, preview, key)) return true;
-  return unread.includes(key.node) && key.createdAt < from && shown.some((each) => hasSameEnd(each, key));
+/** @returns "right", "excepted", or what is wrong with changing this key */
+function judgeKey(confirmation: Confirmation, key: TrueKey): string {
+  const { world, preview, action, acceptsActive } = confirmation;
+  if (key.fingerprint !== preview.body.fingerprint) return "another value";
+  if (world.findSetup(action.lock).value === "engine" && !isMarker(key.value)) return "right";
+  // A preview can read a node several times.
+  const own = listShownKeys(preview).filter(({ node }) => node === key.node);
+  if (own.length === 0) return "a key that was not shown";
+  const isShownHold = own.some(({ hold }) => hold === key.hold);
+  if (acceptsActive) return !isShownHold && wasSeenGone(confirmation, key) ? "a key that was seen gone" : "right";
+  if (isShownHold) {
+    if (!own.some((each) => hasSameEnd(each, key))) return "a key that was renewed since the preview";
+    const isWatched = !action.isDirect && !world.history.isPolled;
+    return Number.isFinite(key.expiresAt) || isWatched || isMarker(key.value) ? "right" : "an unwatched key without a TTL";
+  }
+  return isExcepted(confirmation, own, key) ? "excepted" : "a hold that began after the preview";
 }
 
-/** Without a watch, a later hold could have had such a key, so it must stay even if none did. */
-function checkSkipped({ world, report, action, skipsUnverifiable }: Confirmation): void {
-  if (!skipsUnverifiable || !(action.isDirect || world.history.isPolled)) return;
-  // A revoke's marker is unique.
-  const key = action.changed.find(
-    ({ expiresAt, value }) => !Number.isFinite(expiresAt) && !value.startsWith("revoked:"),
-  );
-  if (key !== undefined && world.findSetup(action.lock).value === "constant")
-    report("wrong deletion", "an unwatched key that a search was to skip", key);
+function judgeOldKey(confirmation: Confirmation, key: TrueKey): string {
+  const { world, action } = confirmation;
+  const previews = listConfirmed(world, action.lock, key, action.until).filter((each) => !isSpared(world, each, key));
+  if (previews.some((each) => isOldFor(world, each, key))) return "right";
+  const shown = previews.flatMap((each) => each.shown);
+  return isExcepted(confirmation, shown, key) ? "excepted" : "a later hold's key as an old key";
 }
 
-/** The cases of "Reused values" in docs/limits.md that a history can have, and no others. */
-function findException(confirmation: Confirmation, previewed: TruePreview, key: TrueKey): string | null {
-  const { world, preview, action, isFinishing } = confirmation;
-  const { truth, history } = world;
-  const own = previewed.shown.find(({ node }) => node === key.node);
-  const isRestored = key.createdAt < previewed.from;
-  if (action.unguarded.some(({ node, sentAt }) => node === key.node && sentAt <= key.createdAt))
-    return "a handover just before an unguarded change";
-  if (isRestored && (own === undefined || truth.wasVisible(key.node, previewed.from, action.until))) return null;
-  const beganWatched =
-    !isRestored &&
-    !history.isPolled &&
-    !action.isDirect &&
-    key.createdAt > truth.consoleStartedAt &&
-    truth.wasVisible(key.node, key.createdAt - NOTICE_MS, key.createdAt + NOTICE_MS);
-  const isSameEnd = previewed.shown.some((each) => hasSameEnd(each, key));
-  const { value } = world.findSetup(action.lock);
-  if (isSameEnd && !beganWatched) return "the same end, without a watch";
-  // Only a confirmation of a value that does not look unique is guarded. Finish has readings of the old key, so only a
-  // handover that arrives with its deletion is hidden from it.
-  const isHidden = isFinishing
-    ? action.changed.some((each) => each === key && each.changedAt === key.createdAt)
-    : value === "token-like" || own === undefined || !truth.wasVisible(key.node, previewed.from, action.until);
-  if (isSameEnd && isHidden && beganAtRelease(world, action.lock, key))
-    return "the same end, and acquired with the release";
-  if (isFinishing && !beganWatched && mayPassAsRenewed(world, previewed, key))
-    return "a similar end, on an unread node";
-  if (isFinishing || own === undefined) return null;
-  // The watch can have lasted if each gap began before the shown key, or only during the confirmation.
-  const mayHaveLasted =
-    !history.isPolled &&
-    !action.isDirect &&
-    truth.gaps.every(({ nodes, from }) => !nodes.includes(key.node) || from <= own.createdAt || from >= action.from);
-  const mayHaveBeenWatched = beganWatched || (!isRestored && mayHaveLasted);
-  if (mayHaveBeenWatched && !isSameEnd && value !== "constant" && truth.mergedAt.has(key.createdAt))
-    return "a handover that was reported as one write";
-
-  if (!(history.isPolled || action.isDirect)) return null;
-  if (value === "token-like" && action.verb === "revoke") return "a revoke of a reused token, without a watch";
-  const hasNoTtl = !Number.isFinite(key.expiresAt) && !Number.isFinite(own.expiresAt);
-  return hasNoTtl && (value === "token-like" || preview.isDirect === action.isDirect)
-    ? "no TTL, without a watch"
-    : null;
+/** Whether a later hold's key has the end of a shown key, and no watch can have seen it before it was changed. */
+function isExcepted({ world, preview, action }: Confirmation, shown: readonly TrueKey[], key: TrueKey): boolean {
+  if (!Number.isFinite(key.expiresAt) || !shown.some((each) => hasSameEnd(each, key))) return false;
+  if (!wasTracked(world, action, key.node, key.createdAt)) return true;
+  const { isFull, movedTo } = world.findRouting(key.node);
+  const canGuard = !isFull && !movedTo && world.truth.wasVisible(key.node, preview.from, action.until);
+  return !canGuard && action.unguarded.some(({ node, sentAt }) => node === key.node && sentAt <= key.createdAt);
 }
 
-/** Whether a key on a node that the preview could not read ends within a second of a key of the previewed hold. */
-function mayPassAsRenewed({ truth }: World, { lock, unread, shown }: TruePreview, key: TrueKey): boolean {
-  const ends = truth.ends.get(`${lock} ${key.fingerprint}`) ?? [];
-  const isSimilar = ({ hold, expiresAt }: TrueKey) =>
-    shown.some((each) => each.hold === hold) && Math.abs(expiresAt - key.expiresAt) <= SIMILAR_END_MS;
-  return unread.includes(key.node) && ends.some(isSimilar);
+/** Whether the process that ran an exchange was tracking a node at some time. */
+function wasTracked({ truth, history }: World, { isDirect }: Exchange, node: string, at: number): boolean {
+  if (isDirect || history.isPolled || at <= truth.consoleStartedAt) return false;
+  return truth.wasVisible(node, at - NOTICE_MS, at + NOTICE_MS);
 }
 
-/** Whether a key was written in the millisecond in which another was released or force-expired. */
-function beganAtRelease({ simulation, truth, now }: World, lock: string, { createdAt }: TrueKey): boolean {
-  const trueTime = simulation.trueTime() - now + createdAt;
-  return (
-    simulation.truth.some(({ resource, releasedAt }) => resource === lock && releasedAt === trueTime) ||
-    truth.removals.some((each) => each.lock === lock && each.changedAt === createdAt)
-  );
+/** Whether the key's value was absent after the preview, for long enough that the console has read that. */
+function wasSeenGone({ world, preview, action }: Confirmation, { lock, node, fingerprint, createdAt }: TrueKey): boolean {
+  if (world.truth.consoleStartedAt > preview.from) return false;
+  const writes = world.truth.listWrites(lock, fingerprint).filter((write) => write.node === node);
+  return world.truth.deletions
+    .filter((each) => each.lock === lock && each.node === node && each.at > preview.until && each.at < createdAt)
+    .filter(({ at }) => wasTracked(world, action, node, at) && at + NOTICE_MS < action.from)
+    .some(({ at }) => !writes.some((write) => write.at >= at && write.at <= at + NOTICE_MS));
 }
 
 /** A preview of these keys must say so if one was written after a force-expire. */
@@ -243,67 +219,48 @@ function mayHaveLaterTwin(world: World, { lock, before, from, until }: Exchange,
   return twins.some(isRestored) && possible.length >= quorumOf(world.history.nodeCount);
 }
 
-/** A dead holder's unchanged keys go at the first try. So do those of a holder that renews, if they are watched. */
-function checkRefusal({ world, score, report, preview, action, isFinishing }: Confirmation): void {
+/**
+ * Unchanged keys go at the first try if they have a TTL, or the console tracks their nodes. A dead holder needs no
+ * accepting. An accepted holder's keys go whether or not it renews them.
+ */
+function checkRefusal({ world, score, report, preview, action, isFinishing, acceptsActive }: Confirmation): void {
+  const { truth, simulation } = world;
+  const { lock } = action;
   const shown = listShownKeys(preview);
-  const findNow = ({ node }: TrueKey) => action.before.find((key) => key.node === node);
-  const isVisible = ({ node }: TrueKey) => wasReached(world, action, node);
-  const isGone = (key: TrueKey) => action.changed.some(({ node }) => node === key.node);
-  const isLasting = (key: TrueKey) => key.expiresAt > action.until;
-  const wasWritten = world.truth.listWrites(action.lock, action.body.fingerprint).some(({ at }) => at >= preview.from);
-  const wasRemoved = [...world.truth.removals, ...world.truth.revokes].some(
-    ({ lock, at }) => lock === action.lock && at >= preview.from && (at !== action.until || !shown.some(isGone)),
+  const findIn = (keys: readonly TrueKey[], { node }: TrueKey) => keys.find((key) => key.node === node);
+  const isReached = ({ node }: TrueKey) => wasReached(world, preview, node) && wasReached(world, action, node);
+  const isGone = (key: TrueKey) => findIn(action.changed, key) !== undefined;
+  const wasRemoved = [...truth.removals, ...truth.revokes].some(
+    (each) => each.lock === lock && each.at >= preview.from && (each.at !== action.until || !shown.some(isGone)),
   );
   // A snapshot can bring back the keys of a hold that has ended.
-  const previewedAt = world.simulation.trueTime() - world.now + preview.from;
-  if (
-    world.simulation.truth.some(
-      ({ resource, releasedAt }) => resource === action.lock && (releasedAt ?? 0) >= previewedAt,
-    )
-  )
-    return;
-  if (shown.length === 0 || !shown.every(isVisible) || wasRemoved) return;
-  const isUnbroken = shown.every(({ node }) => world.truth.wasVisible(node, preview.from, action.until));
-  if (!shown.every((key) => isSameKey(key, findNow(key)) && isLasting(key)) || wasWritten) {
-    const isRenewed = shown.every((key) => key.hold === findNow(key)?.hold);
-    const isTracked = !action.isDirect && !world.history.isPolled && isUnbroken;
-    const hasToken = ["engine", "unique", "uuid", "token-like"].includes(world.findSetup(action.lock).value);
-    if (isRenewed && isTracked && hasToken && !isFinishing)
-      score.countAnswer("a renewing lock goes", shown.every(isGone));
-    return;
+  const previewedAt = simulation.trueTime() - world.now + preview.from;
+  const wasReleased = simulation.truth.some((each) => each.resource === lock && (each.releasedAt ?? 0) >= previewedAt);
+  if (shown.length === 0 || !shown.every(isReached) || wasRemoved || wasReleased) return;
+  if (!shown.every((key) => key.hold === findIn(action.before, key)?.hold && key.expiresAt > action.until)) return;
+  const isTaken = (key: TrueKey) => isGone(key) || key.hold !== findIn(action.after, key)?.hold;
+  const refuse = (kind: string) => report("needless refusal", kind, action.error ?? action.answer?.nodes);
+  const writes = truth.ends.get(`${lock} ${action.body.fingerprint}`)?.filter((key) => key.writtenAt >= preview.from) ?? [];
+  const wasWritten = writes.length > 0 || !shown.every((key) => isSameKey(key, findIn(action.before, key)));
+  const isUnbroken = shown.every(({ node }) => truth.wasVisible(node, preview.from, action.until));
+
+  if (acceptsActive && !isFinishing && isUnbroken && writes.every(({ createdAt }) => createdAt < preview.from)) {
+    if (!shown.every(isTaken)) refuse("an accepted holder's keys");
+    else if (wasWritten) score.count("renewed keys that went with their holder accepted");
   }
-  const isTaken = (key: TrueKey) =>
-    isGone(key) ||
-    !isSameKey(
-      key,
-      action.after.find(({ node }) => node === key.node),
-    );
-  if (shown.every(isTaken)) {
-    score.count("unchanged keys that went at the first try");
-    return;
-  }
-  if (!isUnbroken && shown.some(({ expiresAt }) => !Number.isFinite(expiresAt))) {
-    score.count("excepted refusal: no TTL, and the watch broke");
-    return;
-  }
-  const canRepeat = ["worker", "constant"].includes(world.findSetup(action.lock).value);
-  if (action.isDirect && !preview.isDirect && canRepeat && shown.some(({ expiresAt }) => !Number.isFinite(expiresAt))) {
-    score.count("excepted refusal: no TTL, and a command lacks the console's watch");
-    return;
-  }
-  const hasBrokenOff = !shown.every(({ node }) => wasReached(world, preview, node));
-  if (hasBrokenOff) {
-    score.count("excepted refusal: a node failed during the preview");
-    return;
-  }
-  const isLaterHold = shown.some(({ hold }) => world.truth.mistakenHolds.has(`${action.lock} ${hold}`));
-  if (isFinishing && (isLaterHold || mayHaveLaterTwin(world, action, shown))) {
+  const isGuardable = ({ node }: TrueKey) => Object.keys(world.findRouting(node)).length === 0;
+  const isTracked = !action.isDirect && !world.history.isPolled && isUnbroken && shown.every(isGuardable);
+  if (wasWritten || !(isTracked || shown.every(({ expiresAt }) => Number.isFinite(expiresAt)))) return;
+
+  const isDead = shown.every(({ hold }) => (truth.holders.get(hold)?.stoppedAt ?? 0) < preview.from - DEAD_MS);
+  const asked = preview.answer?.activeHolder;
+  if (isDead && asked !== undefined && !isFinishing) report("needless refusal", "a dead holder must be accepted", asked);
+  if (acceptsActive) return;
+  const { activeHolder } = (action.error?.details ?? {}) as Pick<Answer, "activeHolder">;
+  if (!isDead && activeHolder?.reason === "alive") return;
+  const isLaterHold = shown.some(({ hold }) => truth.laterTargets.has(`${lock} ${hold}`));
+  if (shown.every(isTaken)) score.count("unchanged keys that went at the first try");
+  else if (isFinishing && (isLaterHold || mayHaveLaterTwin(world, action, shown)))
     score.count("excepted refusal: a later hold may have the same value and end");
-    return;
-  }
-  report(
-    "needless refusal",
-    isFinishing ? "unchanged old keys" : "unchanged keys",
-    action.error ?? action.answer?.nodes,
-  );
+  else refuse(isFinishing ? "unchanged old keys" : "unchanged keys");
 }

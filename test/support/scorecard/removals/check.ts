@@ -12,9 +12,7 @@ import { World } from "./world";
 /** The least share of definite answers where the truth allows one. Saying "unknown" to everything must fail too. */
 const SHARES_MIN = {
   alive: 0.9,
-  "a renewing lock goes": 0.95,
   "Finish is offered": 0.5,
-  "a search includes a key without a TTL": 0.5,
 };
 
 /** Of the confirmations in random histories, for each of deletions, refusals and statements. */

@@ -34,7 +34,7 @@ export interface KeyLog {
   /** The keys whose value it read. A reading of the expiry alone does not say whose key it is. */
   readonly read: TrueKey[];
   readonly changed: (TrueKey & { readonly changedAt: number })[];
-  /** The changes that it sent without `WATCH`, although only a watch identifies their key. */
+  /** The changes that it sent without `WATCH`. */
   readonly unguarded: { readonly node: string; readonly sentAt: number }[];
   /** The keys that it changed on a server that it had not read. */
   readonly misdirected: TrueKey[];
@@ -79,7 +79,7 @@ export function connect(world: World, master: SimulatedMaster, network: Network,
   }
 
   function listRoutes(): Route<SimulatedMaster>[] {
-    const { movedTo = master, hasReconnected } = world.findRouting(master);
+    const { movedTo = master, hasReconnected } = world.findRouting(master.id);
     return [hasReconnected ? movedTo : master, master].map((sender) => ({ serverId: identify(sender), sender }));
   }
 
@@ -110,11 +110,11 @@ export function connect(world: World, master: SimulatedMaster, network: Network,
       isUntouched: wanted.isUntouched,
       listRoutes,
       async sendGuarded(isAccepted, isUntouched) {
-        const { movedTo: server = master, isFull } = world.findRouting(master);
+        const { movedTo: server = master, isFull } = world.findRouting(master.id);
         return isFull || !isAccepted(server.runId) ? null : changeGuarded(server, wanted, isUntouched);
       },
       send(server) {
-        if (wanted.isUntouched !== undefined) log.unguarded.push({ node: master.id, sentAt: world.now });
+        log.unguarded.push({ node: master.id, sentAt: world.now });
         return sendChange(() => compareAndChange(server, wanted));
       },
     });

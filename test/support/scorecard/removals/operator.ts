@@ -5,7 +5,7 @@ import type { BulkItem, BulkReport } from "@/lib/web";
 import { checkChanges, type Report } from "./check-changes";
 import { checkMissedKeys, checkStatements } from "./check-statements";
 import { Dice, type Step } from "./history";
-import { type Exchange, type Mutant, Requests, type Verb } from "./requests";
+import { type Answer, type Exchange, type Item, type Mutant, Requests, type Verb } from "./requests";
 import type { Score } from "./score";
 import { confirmSearch } from "./search";
 import type { World } from "./world";
@@ -24,9 +24,17 @@ export async function operate(
   const isDirect = route === "direct" || (route === "search" && dice.chance(0.25));
   const requests = new Requests(world, dice, isDirect ? "direct" : "console", mutant);
   const verb: Verb = route === "revoke" ? "revoke" : "force-expire";
-  const report: Report = (check, kind, detail) => {
-    const where = `${route} at ${world.simulation.now.toFixed(3)}s`;
-    score.findings.push({ check, kind, history: world.history, lock, detail: `${where}: ${JSON.stringify(detail)}` });
+  const reportOn =
+    (name: string): Report =>
+    (check, kind, found) => {
+      const detail = `${route} at ${world.simulation.now.toFixed(3)}s: ${JSON.stringify(found)}`;
+      score.findings.push({ check, kind, history: world.history, lock: name, detail });
+    };
+  const report = reportOn(lock);
+  const sendBulk = async (items: readonly Item[]): Promise<Exchange[]> => {
+    const exchanges = await requests.sendBulk(verb, items);
+    for (const exchange of exchanges) checkStatements(world, score, reportOn(exchange.lock), exchange);
+    return exchanges;
   };
   const send = async (target: Target, more: object): Promise<Exchange> => {
     const { fingerprint, nodes, oldKeysOnly } = target;
@@ -37,7 +45,8 @@ export async function operate(
       ...(oldKeysOnly && { oldKeysOnly }),
       ...more,
     };
-    const exchange = await requests.send(verb, lock, body, route === "bulk" || route === "search");
+    if (route === "bulk") return (await sendBulk([{ lock, body }]))[0] as Exchange;
+    const exchange = await requests.send(verb, lock, body);
     checkStatements(world, score, report, exchange);
     return exchange;
   };
@@ -46,9 +55,9 @@ export async function operate(
   const detail = await requests.readLock(lock);
   checkMissedKeys(world, score, report, detail, isDirect);
   if (route === "search") {
-    const confirmation = await confirmSearch(detail, { send, pause, dice, score });
-    if (confirmation !== null) checkChanges({ world, score, report, isFinishing: false, ...confirmation });
-    return;
+    const names = new Set([lock, dice.pick(world.history.locks).name, dice.pick(world.history.locks).name]);
+    const others = await Promise.all([...names].slice(1).map((name) => requests.readLock(name)));
+    return confirmSearch([detail, ...others], { world, score, dice, send: sendBulk, pause, reportOn });
   }
   const targets = listTargets(detail, verb);
   const isPage = route === "page" || route === "revoke";
@@ -63,12 +72,21 @@ export async function operate(
     let last = await send(target, { dryRun: true });
     if (last.answer !== null && last.answer.outcome !== "none") {
       const preview = last;
-      const { holdId, expiry } = last.answer;
+      const { holdId, expiry, activeHolder, mayBeData } = last.answer;
+      const isFinishing = target.oldKeysOnly === true;
       // A script runs the printed command that finishes a force-expire with --yes, and so without a hold ID.
-      const isScript = !isPage && target.oldKeysOnly === true && dice.chance(0.5);
-      if (!isScript) await pause();
-      last = await send(target, { ...(isScript ? {} : { holdId, expiry }), dryRun: false });
-      checkChanges({ world, score, report, preview, action: last, isFinishing: target.oldKeysOnly === true });
+      const isScript = !isPage && isFinishing && dice.chance(0.5);
+      const confirm = async (chosen: Target, acceptsActive: boolean): Promise<Exchange> => {
+        if (!isScript) await pause();
+        const previewed = { holdId, expiry: acceptsActive ? "any" : expiry, ...(mayBeData && { isLock: true }) };
+        const action = await send(chosen, { ...(isScript ? {} : previewed), dryRun: false });
+        checkChanges({ world, score, report, preview, action, isFinishing, acceptsActive });
+        return action;
+      };
+      last = await confirm(target, !isScript && activeHolder !== undefined && dice.chance(0.7));
+      // After such a refusal, the checkbox is one more click.
+      const doubt = last.error?.details as Pick<Answer, "activeHolder"> | undefined;
+      if (!isScript && doubt?.activeHolder !== undefined && dice.chance(0.5)) last = await confirm(target, true);
     }
     target = chooseNext(target, last, route === "bulk", dice);
     await pause();

@@ -6,7 +6,7 @@ import { type Point, playScript, type Script, type ScriptEvent, type Setup } fro
 
 const VALUES = ["engine", "unique", "worker", "token-like", "constant"] as const;
 const TTLS = ["long", "none", "fixed", "short", "mixed"] as const satisfies readonly LockSetup["ttl"][];
-const WATCHES: readonly Pick<Setup, "route" | "isPolled" | "verb">[] = [
+const WATCHES: readonly Pick<Setup, "route" | "isPolled" | "verb" | "acceptsActive">[] = [
   { route: "console", isPolled: false, verb: "force-expire" },
   { route: "console", isPolled: true, verb: "force-expire" },
   { route: "direct", isPolled: false, verb: "force-expire" },
@@ -14,6 +14,8 @@ const WATCHES: readonly Pick<Setup, "route" | "isPolled" | "verb">[] = [
   { route: "console, then emergency", isPolled: false, verb: "force-expire" },
   { route: "two consoles", isPolled: false, verb: "force-expire" },
   { route: "console", isPolled: false, verb: "revoke" },
+  { route: "console", isPolled: false, verb: "force-expire", acceptsActive: true },
+  { route: "direct", isPolled: false, verb: "force-expire", acceptsActive: true },
 ];
 const STARTS: readonly Pick<Setup, "nodeCount" | "start">[] = [
   { nodeCount: 1, start: "held" },
@@ -27,7 +29,7 @@ export const ALL_SETUPS: readonly Setup[] = STARTS.flatMap((start) =>
 );
 
 function selectSetups(wanted: Partial<Setup>): Setup[] {
-  const entries = Object.entries({ verb: "force-expire", isPolled: false, value: "constant", ...wanted });
+  const entries = Object.entries({ verb: "force-expire", isPolled: false, acceptsActive: undefined, value: "constant", ...wanted });
   return ALL_SETUPS.filter((setup) => entries.every(([name, value]) => setup[name as keyof Setup] === value));
 }
 
@@ -38,7 +40,7 @@ export const CI_SETUPS: readonly Setup[] = (
     { nodeCount: 1, ttl: "none", route: "console", verb: "revoke" },
     { nodeCount: 1, ttl: "long", isPolled: true },
     { nodeCount: 1, ttl: "long", route: "console", value: "worker" },
-    { nodeCount: 1, ttl: "long", route: "console", value: "token-like" },
+    { nodeCount: 1, ttl: "long", route: "console", value: "token-like", acceptsActive: true },
     { nodeCount: 1, ttl: "long", route: "console", value: "engine" },
     { nodeCount: 1, ttl: "short", route: "direct", value: "unique" },
     { nodeCount: 1, ttl: "fixed", route: "console" },
@@ -58,7 +60,7 @@ function listEvents({ nodeCount, ttl, start }: Setup, { kind, step, node }: Poin
   if (nodeCount > 1) ofNode.push("restart and contender");
   // These last, so placing them at a later request would only repeat a script.
   if (kind === "pause") ofNode.push("moved name", "moved name and reconnect", "maxclients");
-  if (kind === "pause") return node === "a" ? [...ofLock, ...ofNode] : ofNode;
+  if (kind === "pause") return node === "a" ? [...ofLock, "slow handover", ...ofNode] : ofNode;
   const isReading = kind === "read" || kind === "expiry";
   const ofRequest: ScriptEvent[] = isReading ? ["vacancy", "failed reading"] : ["lost reply"];
   if (kind === "change") ofRequest.push("reply timeout");

@@ -1,6 +1,6 @@
 // Runs the real endpoints in the console or in a direct command, and notes which keys they read and changed.
 
-import type { ActionContext, Calls } from "@/lib/api/actions";
+import { type ActionContext, type Calls, Holdings } from "@/lib/api/actions";
 import { createLocalCall } from "@/lib/api/run-endpoint";
 import { AppError, type AuditEntry, type LockDetail } from "@/lib/contract";
 import { entriesByLock, type Inventory } from "@/lib/locks";
@@ -19,6 +19,11 @@ export type Origin = "console" | "second console" | "direct" | "emergency";
 export type Verb = "force-expire" | "revoke";
 export type Answer = Calls[`POST /locks/{id}/${Verb}`]["answer"];
 export type Body = Calls["POST /locks/{id}/force-expire"]["body"];
+
+export interface Item {
+  readonly lock: string;
+  readonly body: Body;
+}
 
 /** One request about one lock, and what it really did. Times are milliseconds on the virtual clock. */
 export interface Exchange extends KeyLog {
@@ -66,26 +71,67 @@ export class Requests {
     return this.#run(({ cluster }) => cluster.inventory.lookup.detail(lock, ADMIN));
   }
 
-  /** @param isBulk it goes to the endpoint for lists */
-  async send(verb: Verb, lock: string, sent: Body, isBulk = false): Promise<Exchange> {
+  async send(verb: Verb, lock: string, body: Body): Promise<Exchange> {
+    const [exchange] = await this.#exchange(verb, [{ lock, body }], false);
+    return exchange as Exchange;
+  }
+
+  /** One request to the endpoint for lists, with one exchange for each of its locks. */
+  sendBulk(verb: Verb, items: readonly Item[]): Promise<Exchange[]> {
+    return this.#exchange(verb, items, true);
+  }
+
+  /** @returns the code of the refusal; null if the key was restored */
+  undo(lock: string): Promise<string | null> {
+    return this.#run(async (context) => {
+      const call = createLocalCall(context, "checker");
+      try {
+        await call("POST /locks/{id}/undo", { params: { id: toId(lock) }, body: {} });
+        return null;
+      } catch (error) {
+        if (!AppError.is(error)) throw error;
+        return error.code;
+      }
+    });
+  }
+
+  #exchange(verb: Verb, sent: readonly Item[], isBulk: boolean): Promise<Exchange[]> {
     const world = this.#world;
-    const body = this.#mutant.changeBody?.(sent) ?? sent;
+    const items = sent.map(({ lock, body }) => ({ lock, body: this.#mutant.changeBody?.(body) ?? body }));
     const log = createKeyLog();
     return this.#run(async (context) => {
-      const [from, before] = [world.now, world.listKeys(lock)];
-      const { answer, error } = await callEndpoint(context, verb, lock, body, isBulk);
-      if (log.changed.length > 0 || log.unanswered.length > 0)
-        world.truth[verb === "revoke" ? "revokes" : "removals"].push({
+      const from = world.now;
+      const keysBefore = sent.flatMap(({ lock }) => world.listKeys(lock));
+      const results = await callEndpoint(context, verb, items, isBulk);
+      return sent.map(({ lock, body }, index): Exchange => {
+        const isOwn = (key: TrueKey): boolean => key.lock === lock;
+        const { answer = null, error = null } = results[index] ?? {};
+        const changed = log.changed.filter(isOwn);
+        if (changed.length > 0 || log.unanswered.length > 0)
+          world.truth[verb === "revoke" ? "revokes" : "removals"].push({
+            lock,
+            fingerprint: body.fingerprint,
+            from,
+            changedAt: changed[0]?.changedAt ?? Number.POSITIVE_INFINITY,
+            at: world.now,
+            nodes: changed.map(({ node }) => node),
+          });
+        return {
+          ...log,
+          read: log.read.filter(isOwn),
+          changed,
           lock,
-          fingerprint: body.fingerprint,
+          verb,
+          body,
+          isDirect: this.#isDirect,
+          answer: answer && (this.#mutant.changeAnswer?.(answer) ?? answer),
+          error,
           from,
-          changedAt: log.changed[0]?.changedAt ?? Number.POSITIVE_INFINITY,
-          at: world.now,
-          nodes: log.changed.map(({ node }) => node),
-        });
-      const exchange = { lock, verb, body: sent, isDirect: this.#isDirect, error, from, before, ...log };
-      const shown = answer && (this.#mutant.changeAnswer?.(answer) ?? answer);
-      return { ...exchange, answer: shown, until: world.now, after: world.listKeys(lock) };
+          until: world.now,
+          before: keysBefore.filter(isOwn),
+          after: world.listKeys(lock),
+        };
+      });
     }, log);
   }
 
@@ -123,6 +169,7 @@ export class Requests {
       masters: simulation.masters.map((master) => connect(world, master, this.#network, log)),
       layouts: KNOWN_LAYOUTS,
       inventory,
+      holdings: new Holdings(),
       demonstration: null,
       wallClock: () => simulation.wallClock(),
       newId: () => `${world.now}-${actions.length}-${this.#dice.between(0, 1e6)}`,
@@ -151,24 +198,29 @@ export class Requests {
       },
     };
     const console = { config: { readOnly: false }, stopping: new AbortController().signal };
-    return { cluster, console, caller: { actor: "ann", person: ADMIN, isEmergency } } as ActionContext;
+    return { cluster, console, caller: { actor: "ann", person: ADMIN, isEmergency, isDirect: this.#isDirect } } as ActionContext;
   }
 }
 
-async function callEndpoint(context: ActionContext, verb: Verb, lock: string, body: Body, isBulk: boolean) {
+function toId(lock: string): string {
+  return `~${Buffer.from(lock).toString("base64url")}`;
+}
+
+async function callEndpoint(
+  context: ActionContext,
+  verb: Verb,
+  items: readonly Item[],
+  isBulk: boolean,
+): Promise<Pick<Exchange, "answer" | "error">[]> {
   const call = createLocalCall(context, "checker");
+  const { lock, body } = items[0] as Item;
   try {
-    if (!isBulk) {
-      const params = { id: `~${Buffer.from(lock).toString("base64url")}` };
-      return { answer: await call(`POST /locks/{id}/${verb}`, { params, body }), error: null };
-    }
-    const { reason, dryRun, nodes: _, ...item } = body;
-    const { items } = await call(`POST /locks/bulk/${verb}`, {
-      body: { reason, dryRun, items: [{ ...item, resource: lock }] },
-    });
-    return { answer: items[0]?.answer ?? null, error: items[0]?.error ?? null };
+    if (!isBulk) return [{ answer: await call(`POST /locks/{id}/${verb}`, { params: { id: toId(lock) }, body }), error: null }];
+    const listed = items.map(({ lock, body: { reason, dryRun, nodes, ...item } }) => ({ ...item, resource: lock }));
+    const bulk = { reason: body.reason, dryRun: body.dryRun, statuses: "any", items: listed } as const;
+    return (await call(`POST /locks/bulk/${verb}`, { body: bulk })).items;
   } catch (error) {
     if (!AppError.is(error) || error.code === "invalid_request") throw error;
-    return { answer: null, error };
+    return items.map(() => ({ answer: null, error }));
   }
 }

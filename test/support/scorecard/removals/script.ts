@@ -16,6 +16,7 @@ const LOCK = "lock:job";
 /** More than the tolerance of an expiry, so that holds which begin at different points have different ends. */
 const REQUEST_MS = 2;
 const LATE_MS = 400;
+const FREE_MS = 150;
 /** In seconds. It is longer than the console takes to read a node again, or to learn of another process's action. */
 const PAUSE = 1.2;
 /** Before a confirmation, so that a renewal at the preview and a successor have similar ends. */
@@ -35,6 +36,8 @@ export interface Setup extends Omit<LockSetup, "name"> {
   readonly nodeCount: number;
   readonly route: keyof typeof ROUTES;
   readonly isPolled: boolean;
+  /** The operator accepts an active holder even if the preview does not ask for that. */
+  readonly acceptsActive?: boolean;
   /**
    * - held: every node has the key, and a waiter acquires as soon as it can
    * - missed: the same, but the console cannot reach the last node from before the preview until after the confirmation
@@ -48,6 +51,8 @@ export type NodeEvent =
   | "handover"
   /** Tracking reports the release and the acquire as one write. */
   | "merged handover"
+  /** The lock is free for long enough that a console which tracks it sees that. */
+  | "slow handover"
   | "renewal"
   | "empty restart"
   | "restart and contender"
@@ -169,7 +174,10 @@ class Player {
     if (preview.answer === null || preview.answer.outcome === "none") return [];
     await this.#pauseBefore(second);
 
-    const body = { ...target, holdId: preview.answer.holdId, expiry: preview.answer.expiry, dryRun: false };
+    const { holdId, expiry, mayBeData } = preview.answer;
+    const isFinishing = target.oldKeysOnly === true;
+    const acceptsActive = !isFinishing && this.#script.acceptsActive === true;
+    const body = { ...target, holdId, expiry: acceptsActive ? "any" : expiry, isLock: mayBeData && true, dryRun: false };
     const others: Promise<Exchange>[] = [];
     this.#confirmAgain = () => {
       const { secondAfterMs } = this.#script;
@@ -177,9 +185,9 @@ class Player {
       others.push(secondAfterMs ? sleep(world.simulation.clock, secondAfterMs).then(send) : send());
     };
     const actions = [await this.#send(confirmer, body, second), ...(await Promise.all(others))];
-    const [score, report, isFinishing] = [this.#score, this.#report, target.oldKeysOnly === true];
+    const [score, report] = [this.#score, this.#report];
     for (const action of actions) this.#check(action);
-    for (const action of actions) checkChanges({ world, score, report, preview, action, isFinishing });
+    for (const action of actions) checkChanges({ world, score, report, preview, action, isFinishing, acceptsActive });
     this.#reconnect();
     return actions;
   }
@@ -278,7 +286,10 @@ class Player {
     const { world } = this;
     if (event === "handover") this.#handOver();
     else if (event === "merged handover") world.mergeReports(() => this.#handOver());
-    else if (event === "failover") this.#failOver(master);
+    else if (event === "slow handover") {
+      this.#release();
+      world.simulation.clock.schedule(FREE_MS, () => this.#acquire());
+    } else if (event === "failover") this.#failOver(master);
     else if (event === "renewal") this.#renew();
     else if (event === "cut") this.#reconnections.push(world.cut(master));
     else if (event === "moved name" || event === "moved name and reconnect")

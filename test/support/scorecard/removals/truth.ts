@@ -7,6 +7,7 @@ import type { Worker } from "../worker";
 
 /** One key on one node. */
 export interface TrueKey {
+  readonly lock: string;
   readonly node: string;
   readonly value: string;
   readonly fingerprint: string;
@@ -63,7 +64,7 @@ export function readTrueKey(master: SimulatedMaster, lock: string): TrueKey | nu
   fingerprints.set(key, fingerprint);
   // A revoke reaches one node after another.
   const hold = isMarker(value) ? fingerprint : `${fingerprint}@${createdAt}`;
-  return { node: master.id, value, fingerprint, hold, createdAt, expiresAt };
+  return { lock, node: master.id, value, fingerprint, hold, createdAt, expiresAt };
 }
 
 export function isMarker(value: string): boolean {
@@ -84,10 +85,10 @@ export class Truth {
   /** The console knows nothing of the writes before this time. */
   consoleStartedAt = 0;
   readonly removals: TrueRemoval[] = [];
-  /** The later holds that a force-expire took for the previewed one, as docs/limits.md allows. Finishing it may delete their keys. */
-  readonly mistakenHolds = new Set<string>();
-  /** When a release and an acquire were reported as one write. */
-  readonly mergedAt = new Set<number>();
+  /** The later holds that a force-expire took for the previewed one, or was allowed to. Finish may delete their keys. */
+  readonly laterTargets = new Set<string>();
+  /** The keys that were released or force-expired. */
+  readonly deletions: { readonly lock: string; readonly node: string; readonly at: number }[] = [];
   readonly revokes: TrueRemoval[] = [];
   /** By `TrueKey.hold`. */
   readonly holders = new Map<string, TrueHolder>();

@@ -58,6 +58,13 @@ export class World {
         append(this.truth.ends, `${lock} ${key.fingerprint}`, { ...key, writtenAt: this.now });
       },
     });
+    for (const master of this.simulation.masters) {
+      const remove = master.delete.bind(master);
+      master.delete = (lock, removal) => {
+        if (master.getKey(lock) !== undefined) this.truth.deletions.push({ lock, node: master.id, at: this.now });
+        remove(lock, removal);
+      };
+    }
   }
 
   /** Milliseconds. */
@@ -124,8 +131,8 @@ export class World {
     };
   }
 
-  findRouting({ id }: SimulatedMaster): Routing {
-    return this.#routings.get(id) ?? {};
+  findRouting(node: string): Routing {
+    return this.#routings.get(node) ?? {};
   }
 
   /** New connections to a node reach another server, where live holders have keys with the same values and ends. */
@@ -136,12 +143,12 @@ export class World {
       const value = master.getString(name);
       if (value !== null) movedTo.set(name, value, master.remainingMs(name));
     }
-    this.#routings.set(master.id, { ...this.findRouting(master), movedTo, hasReconnected });
+    this.#routings.set(master.id, { ...this.findRouting(master.id), movedTo, hasReconnected });
   }
 
   /** The server accepts no new connection. */
   fill(master: SimulatedMaster): void {
-    this.#routings.set(master.id, { ...this.findRouting(master), isFull: true });
+    this.#routings.set(master.id, { ...this.findRouting(master.id), isFull: true });
   }
 
   /** The node is back at once, after a restart or as a replica that had none of the keys. */
@@ -155,7 +162,6 @@ export class World {
 
   /** Each node reports these changes of a key as one. */
   mergeReports(change: () => void): void {
-    this.truth.mergedAt.add(this.now);
     this.simulation.masters.reduce((inner, master) => () => master.runInOneCycle(inner), change)();
   }
 

@@ -10,11 +10,10 @@ const HOLD = {
   clock: a,
   at: 1_799_999_400_000,
   expiry: TIMES,
-  isWatched: true,
-  isFromConsole: true,
+  isAlive: true,
   nodes: new Map([
-    [a, { kind: "shown", expiries: TIMES.slice(0, 1), isWatched: true }],
-    [b, { kind: "shown", expiries: TIMES.slice(1), isWatched: false }],
+    [a, { kind: "shown", expiries: TIMES.slice(0, 1) }],
+    [b, { kind: "shown", expiries: TIMES.slice(1) }],
     [c, { kind: "spared" }],
     [d, { kind: "unread" }],
   ] as const),
@@ -27,5 +26,5 @@ test("a hold ID carries the record of each node", () => {
 test("a node that the hold ID does not name may have any of its expiry times", () => {
   const hold = parseHoldId(formatHoldId({ ...HOLD, nodes: new Map([["00000000", { kind: "spared" }]]) }));
   for (const master of masters)
-    expect(findRecord(hold, master)).toEqual({ kind: "shown", expiries: TIMES, isWatched: true });
+    expect(findRecord(hold, master)).toEqual({ kind: "shown", expiries: TIMES });
 });

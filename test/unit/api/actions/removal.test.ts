@@ -9,7 +9,10 @@ import { type FakeMaster, fakeMasters } from "../../../support/fakes/fake-master
 import { contextOver } from "./context-over";
 
 const TOKEN = "8f3a91c21b77d0ab8f3a91c25b77d0ab";
-const BODY = { fingerprint: fingerprintOf(TOKEN) as string, reason: "stuck job", dryRun: false };
+/** A request without a hold ID needs an `expiry`. */
+const ITEM = { fingerprint: fingerprintOf(TOKEN) as string, expiry: "any" };
+const BODY = { ...ITEM, reason: "stuck job", dryRun: false };
+const BULK = { reason: BODY.reason, dryRun: false, statuses: "any" as const };
 const TIMEOUT = { kind: "timeout" } as const;
 
 let masters: FakeMaster[];
@@ -159,8 +162,8 @@ describe("the record", () => {
 
 test("a console that stops begins no further lock of a selection, and says so of each", async () => {
   context = { ...context, console: { ...context.console, stopping: AbortSignal.abort() } };
-  const items = [{ resource: "stuck", fingerprint: BODY.fingerprint }];
-  const input = inputOf({}, { items, reason: BODY.reason, dryRun: false });
+  const items = [{ ...ITEM, resource: "stuck" }];
+  const input = inputOf({}, { ...BULK, items });
   expect(await bulkForceExpire.run(input, context)).toEqual({
     items: [{ resource: "stuck", answer: null, error: { code: "stopping", message: expect.any(String) } }],
   });
@@ -172,8 +175,7 @@ test.each([false, true])(
   async (hasDryRun) => {
     const names = Array.from({ length: 20 }, (_, index) => `many:${index}`);
     for (const master of masters) for (const name of names) master.put(name, TOKEN, 10_000);
-    const { fingerprint, reason } = BODY;
-    const body = { items: names.map((resource) => ({ resource, fingerprint })), reason, dryRun: false };
+    const body = { ...BULK, items: names.map((resource) => ({ ...ITEM, resource })) };
     const [first] = masters;
     const release = first?.releaseLock.bind(first);
     if (first !== undefined && release !== undefined) {
@@ -195,7 +197,7 @@ test.each([false, true])(
 describe("an action on several locks", () => {
   const other = { resource: "other", fingerprint: "00000000" };
   const input = (dryRun = false) =>
-    inputOf({}, { items: [{ resource: "stuck", fingerprint: BODY.fingerprint }, other], reason: BODY.reason, dryRun });
+    inputOf({}, { ...BULK, items: [{ ...ITEM, resource: "stuck" }, other], dryRun });
 
   test("has one intent and one outcome in the record, with every lock and what became of it", async () => {
     const { items } = await bulkForceExpire.run(input(), context);
@@ -226,10 +228,10 @@ describe("an action on several locks", () => {
       const release = master.releaseLock.bind(master);
       master.releaseLock = (recipe) => (recipe.key === "broken" ? Promise.reject(new Error("a bug")) : release(recipe));
     }
-    const broken = { resource: "broken", fingerprint: fingerprintOf("bad") as string };
-    const items = [broken, { resource: "stuck", fingerprint: BODY.fingerprint }];
+    const broken = { ...ITEM, resource: "broken", fingerprint: fingerprintOf("bad") as string };
+    const items = [broken, { ...ITEM, resource: "stuck" }];
     await expect(
-      bulkForceExpire.run(inputOf({}, { items, reason: BODY.reason, dryRun: false }), context),
+      bulkForceExpire.run(inputOf({}, { ...BULK, items }), context),
     ).rejects.toThrow("a bug");
     const [outcome] = await audit.list({ limit: 9 });
     expect(outcome?.details).toMatchObject({ items: [{ outcome: "failed" }, { outcome: "expired" }] });
@@ -265,14 +267,14 @@ test.each([
     vi.spyOn(inventory.lookup, "detail").mockResolvedValue(traced);
     vi.spyOn(inventory, "findListed").mockReturnValue([traced]);
     const preview = await expire({ dryRun: true });
-    const kinds = status === "closed" ? ["not_watched"] : ["not_watched", `connection_${status}`];
+    const kinds = status === "closed" ? [] : [`connection_${status}`];
     expect(preview).toMatchObject({
       connection,
       mayBeConnected: (identifyHolders && !hasMissedRenewal) || undefined,
       warnings: kinds.map((kind) => ({ kind })),
     });
-    const items = [{ resource: "stuck", fingerprint: BODY.fingerprint }];
-    const body = { items, reason: BODY.reason, dryRun: false, skipConnected: true, ...options };
+    const items = [{ ...ITEM, resource: "stuck" }];
+    const body = { ...BULK, items, skipConnected: true, ...options };
     await bulkForceExpire.run(inputOf({}, body), context);
     expect(valueOn(0)).toBe(isSkipped ? TOKEN : undefined);
     expect(JSON.stringify(actions)).not.toContain("192.0.2.7");
