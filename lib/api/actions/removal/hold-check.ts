@@ -88,7 +88,8 @@ export class HoldCheck {
   findDecision({ master }: TargetNode): KeyDecision {
     const decision = this.keys.get(master)?.decision ?? KEEP;
     if (!this.#request.oldKeysOnly || decision.kind === "keep") return decision;
-    return this.#target.ages.keys.find(({ node }) => node === master.id)?.decision ?? KEEP;
+    const old = this.#target.ages.keys.find(({ node }) => node === master.id)?.decision ?? KEEP;
+    return old.kind === "expiry" && decision.kind === "untouched" ? { ...old, kind: "untouched" } : old;
   }
 
   async #readWatch({ master, hasTarget }: TargetNode): Promise<KeyWatch> {
