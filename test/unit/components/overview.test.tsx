@@ -578,7 +578,7 @@ describe("the Overview", () => {
     expect(link.getAttribute("href")).toBe("/locks/first");
   });
 
-  it("warns once about the restart guard, and starts a stopped embedded node", async () => {
+  it("warns once about an empty start, and starts a stopped embedded node", async () => {
     const outage = causeOf({ id: "n", kind: "nodes", trouble: "down", nodes: ["e"], locks: 0, items: [] });
     const stopped = clusterNode("e", {
       state: "down",
@@ -588,7 +588,7 @@ describe("the Overview", () => {
     });
     const nodes = clusterOf().nodes.map((node) => (node.id === "e" ? stopped : node));
     await open({ now: [outage] }, { cluster: clusterOf({ nodes, voting: 4, canLose: 1 }) });
-    expect(screen.getByRole("article").textContent.match(/restart guard/g)).toHaveLength(1);
+    expect(screen.getByRole("article").textContent.match(/empty restart|lost its keys/g)).toHaveLength(1);
     const seen = stubApi({ "DELETE /cluster/nodes/e/faults": () => [{}] });
     await press("Start node e");
     expect(seen.filter(({ method }) => method === "DELETE")).toMatchObject([{ path: "/cluster/nodes/e/faults" }]);
