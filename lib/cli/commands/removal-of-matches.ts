@@ -96,8 +96,9 @@ export async function runRemovalOfMatches(verb: RemovalVerb, given: Arguments, s
   const search = { q: String(values.search ?? ""), ...readSearchOptions(values) };
   const found = await previewMatches(search, { list: (query) => session.call("GET /locks", { query }), send, signal });
   const choice = values["include-connected"] ? "connected" : values["include-closed"] ? "closed" : null;
-  // The watch of a direct command ends with its process.
-  const isUnwatched = session.direct !== null && (reason === null || values.preview !== undefined);
+  // The watch of a direct command ends with its process, and without --preview nobody has seen these holds.
+  const isUnattended = reason !== null && values.yes === true;
+  const isUnwatched = session.direct === null ? isUnattended && !values.preview : isUnattended || reason === null;
   const accepted = { activeHolders: values.expiry === "any", areLocks: values["is-lock"] === true };
   const plan = planMatches({ ...found, isUnwatched }, included, choice, accepted);
   const { targets, statuses, closed, connected, skipped } = plan;
@@ -220,6 +221,8 @@ function checkOptions({ words, values, output }: Arguments): void {
     throw new UsageError(
       "Nothing was done. Preview with --dry-run, then run the command with --yes and --count that it prints.",
     );
+  if (values["dry-run"] !== true && isUnattended && (values.expiry ?? values["is-lock"]) && !values.preview)
+    throw new UsageError("--expiry any and --is-lock cover only the holds of a dry run. Add the --preview that it prints.");
 }
 
 /** Takes the API's names and the labels, such as `possibly_held` or `unknown`. */

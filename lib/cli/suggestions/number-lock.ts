@@ -5,8 +5,7 @@ import { formatRuleCommand } from "./rule-command";
 
 const DOUBT = "The value is a number, so this key may be a counter.";
 const CHECK = "If it is a lock and its work has ended";
-const EFFECTS =
-  "The rule stays, shows the key to viewers, and can raise alerts. The second command can also remove a later hold with the same value.";
+const EFFECTS = "The rule stays, shows the key to viewers, and can raise alerts.";
 
 /** The way to remove a lock whose value is a plain number, which needs a rule first. Empty for any other key. */
 export async function describeNumberLock(lock: LockDetail, session: Session): Promise<string[]> {

@@ -112,6 +112,45 @@ test("a planted value appears in no log, database, stream or answer but the one 
 const post = (name: string, path: string, body: object = {}) =>
   callApi(path, { method: "POST", body, headers: as(name) });
 
+test("only an admin removes or restores a key that a rule calls no lock, and its value reaches nothing but Redis", async () => {
+  const logged = vi.spyOn(process.stderr, "write").mockReturnValue(true);
+  onTestFinished(() => logged.mockRestore());
+  const key = "user:7:device";
+  await server.client.set(key, PLANTED, "EX", 3600);
+  const dataDir = await start({ REDLOCK_LOG_LEVEL: "debug" });
+  await post("admin", "rules", { pattern: "user:*:device", kind: "not_locks" });
+  await settled();
+  const places: Record<string, string> = {};
+  const send = async (name: string, verb: string, body: object): Promise<number> => {
+    const response = await post(name, `locks/${key}/${verb}`, body);
+    places[`${name} ${verb} ${Object.keys(body)}`] = await response.text();
+    return response.status;
+  };
+  const body = { fingerprint: fingerprintOf(PLANTED), expiry: "any", reason: "a mistake" };
+  expect([
+    await send("admin", "force-expire", { ...body, dryRun: true }),
+    await send("operator", "force-expire", { ...body, isLock: true }),
+    await send("admin", "force-expire", body),
+    await send("admin", "force-expire", { ...body, isLock: true }),
+    await send("operator", "undo", {}),
+    await server.client.exists(key),
+  ]).toEqual([200, 403, 409, 200, 403, 0]);
+
+  const headers = as("admin");
+  for (const { path } of ENDPOINTS.filter(({ method }) => method === "GET"))
+    places[path] = await (await callApi(path.replace(/\{\w+\}/, key).slice(1), { headers })).text();
+  expect(places["/locks/{id}"]).toContain('"undo"');
+  expect([await send("admin", "undo", {}), await server.client.get(key)]).toEqual([200, PLANTED]);
+  const backup = await cli.run(["backup", join(dataDir, "copy.db")], { REDLOCK_DATA_DIR: dataDir });
+  expect(backup.code, backup.err).toBe(0);
+  for (const file of readdirSync(dataDir, { recursive: true, withFileTypes: true }).filter((each) => each.isFile()))
+    places[file.name] = readDatabaseFile(join(file.parentPath, file.name));
+  places.log = logged.mock.calls.join();
+  expect(places["copy.db"]).toContain("lock.restored");
+  const forms = [PLANTED, btoa(PLANTED), Buffer.from(PLANTED).toString("hex"), Buffer.from(PLANTED).join()];
+  expect(Object.keys(places).filter((place) => forms.some((form) => places[place]?.includes(form)))).toEqual([]);
+});
+
 test("no answer or stream gives the holder ID of a hidden key to those who may not see the key", async () => {
   const codes = {
     "otp:traced": "483920",
@@ -128,14 +167,17 @@ test("no answer or stream gives the holder ID of a hidden key to those who may n
     fingerprint: fingerprintOf((await server.client.get(resource)) ?? ""),
   });
   const [bulk, order] = [await toItem("sess:bulk"), await toItem("orders:1")];
+  const accepted = { expiry: "any", isLock: true };
   const act = async (): Promise<void> => {
     expect((await post("admin", "locks/otp:traced/trace", { durationMs: 1000 })).status).toBe(200);
     for (const key of ["code:refused", "otp:removed"])
       await post("admin", `locks/${key}/force-expire`, {
         fingerprint: (await toItem(key)).fingerprint,
+        ...accepted,
         reason: "test",
       });
-    await post("admin", "locks/bulk/force-expire", { items: [order, bulk], reason: "last" });
+    const items = [order, bulk].map((item) => ({ ...item, ...accepted }));
+    await post("admin", "locks/bulk/force-expire", { items, statuses: "any", reason: "last" });
   };
   let acting: Promise<void> | undefined;
   const events = await readEvents(

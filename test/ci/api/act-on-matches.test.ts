@@ -102,9 +102,9 @@ test.each([
   expect(json).toMatchObject({
     statuses: [
       { status: "stuck", isIncluded: true, families: [{ family: "lock:import:late:*", count: 5 }] },
+      { status: "no_expiry", isIncluded: false, families: [{ family: "lock:import:late:*", count: 1 }] },
       { status: "held", isIncluded: false, families: [{ family: "lock:import:fine:*", count: 1 }] },
     ],
-    skipped: [{ reason: "indistinguishable", count: 1 }],
   });
   expect(code).toBe(3);
   for (const name of stuck) expect(await readValues(name)).not.toContain(tokenOf(name));
@@ -127,11 +127,11 @@ test("the command that a dry run prints clears orphans without a TTL, and spares
   const runWithUrl = (values: Values) => run(values, undefined, forceExpire, true);
   const search = { search: "job_lock:*", include: "no_expiry" };
   const { json, text } = await runWithUrl({ ...search, "dry-run": true });
-  expect(text).not.toContain("compares only the value");
+  expect(text).not.toContain("active holder");
   await everywhere((client) => client.multi().del("job_lock:7").set("job_lock:7", "locked").exec());
   await settled();
   const unpinned = await runWithUrl({ ...UNATTENDED, ...search, count: `${count}` });
-  expect([unpinned.code, unpinned.text]).toEqual([1, expect.stringContaining("pass the --preview")]);
+  expect([unpinned.code, unpinned.text]).toEqual([1, expect.stringContaining("may have an active holder")]);
   await runWithUrl({ ...UNATTENDED, ...search, count: `${count}`, preview: (json as { previewId: string }).previewId });
   expect(await everywhere((client) => client.keys("job_lock:*"))).toEqual(Array(3).fill(["job_lock:7"]));
 });

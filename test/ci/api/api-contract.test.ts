@@ -123,7 +123,7 @@ describe("a lock", () => {
   test("POST /locks/bulk/force-expire answers item by item", async () => {
     const { fingerprint } = await taken("bulk:1");
     const items = ["bulk:1", "bulk:2"].map((resource) => ({ resource, fingerprint }));
-    const { data } = await ask("POST /locks/bulk/force-expire", { items, reason: "clean up", dryRun: false });
+    const { data } = await ask("POST /locks/bulk/force-expire", { items, statuses: "any", reason: "clean up", dryRun: false });
     expect(data.items).toMatchObject([{ answer: { outcome: "expired" } }, { error: { code: "lock_changed" } }]);
   });
 });
@@ -269,7 +269,7 @@ test("GET /api/openapi.json describes every path", async () => {
   expect(version).toMatch(/^3\.1\./);
   const cluster = "/cluster /cluster/bootstrap /cluster/nodes/{node}/faults /events /audit";
   const locks = "/locks /locks/{id} /locks/bulk/force-expire";
-  const verbs = ["extend", "release", "force-expire", "revoke"].map((verb) => `/locks/{id}/${verb}`).join(" ");
+  const verbs = ["extend", "release", "force-expire", "revoke", "undo"].map((verb) => `/locks/{id}/${verb}`).join(" ");
   const lab = "/lab /lab/runs /lab/runs/{run}";
   const expected = `${cluster} ${locks} ${verbs} ${lab}`.split(" ").map((path) => `/api/v1${path}`);
   expect(Object.keys(paths)).toEqual(expect.arrayContaining([...expected, "/healthz", "/readyz", "/metrics"]));

@@ -15,7 +15,7 @@ test.each(cases(["lock:import"], ["oc3f1b/lockfiles/5d41402abc4b2a76b9719d911017
     const preview = async () => {
       const body = { fingerprint: (await read(key)).holder?.fingerprint ?? "", reason: "Its holder died." };
       const { holdId } = await call("POST /locks/{id}/force-expire", { params, body: { ...body, dryRun: true } });
-      return () => call("POST /locks/{id}/force-expire", { params, body: { ...body, holdId } });
+      return () => call("POST /locks/{id}/force-expire", { params, body: { ...body, holdId, isLock: true } });
     };
     await expect.poll(async () => (await read(key)).firstSeenAt).not.toBeNull();
 

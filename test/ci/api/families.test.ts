@@ -50,7 +50,7 @@ test("a force-expired key that was never confirmed has a former holder, without 
   const params = { id: "migration" };
   const { holder, certainty } = await call("GET /locks/{id}", { params });
   expect(certainty).toBe("possible");
-  const body = { fingerprint: holder?.fingerprint ?? "", reason: "holder crashed" };
+  const body = { fingerprint: holder?.fingerprint ?? "", expiry: "any", isLock: true, reason: "holder crashed" };
   await call("POST /locks/{id}/force-expire", { params, body });
   await expect
     .poll(async () => (await call("GET /locks/{id}", { params })).formerHolder)

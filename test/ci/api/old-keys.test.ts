@@ -60,7 +60,7 @@ async function forceExpireOn(reached: string, value = LOCKED): Promise<void> {
   await nodes.acquire("abc", job(), value);
   await settled();
   await reachOnly(reached);
-  expect((await forceExpire(value)).outcome).toBe("partial");
+  expect((await forceExpire(value, { holdId: (await preview(value)).holdId })).outcome).toBe("partial");
   await reachOnly("abc");
 }
 
@@ -132,7 +132,7 @@ if (IS_SOAK)
     await nodes.on("abc", (client) => client.pexpire(job(), 700_000));
     await settled();
     await reachOnly("ab");
-    expect((await forceExpire(TOKEN, { holdId })).outcome).toBe("partial");
+    expect((await forceExpire(TOKEN, { holdId, expiry: "any" })).outcome).toBe("partial");
     await reachOnly("abc");
     expect((await forceExpire(TOKEN, FINISH)).outcome).toBe("expired");
     expect(await nodes.values(job())).toEqual([null, null, null]);
@@ -194,7 +194,7 @@ if (IS_SOAK)
     await nodes.acquire("abc", job(), TOKEN);
     await settled();
     await reachOnly("a");
-    await forceExpire(TOKEN);
+    await forceExpire(TOKEN, { holdId: (await preview(TOKEN)).holdId });
     await reachOnly("ab");
     await nodes.on("b", (client) => client.pexpire(job(), 700_000));
     await reachOnly("abc");

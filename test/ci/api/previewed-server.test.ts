@@ -98,11 +98,11 @@ function send(value: string, body: object): Promise<Response> {
 }
 
 /** Writes and previews the key. @returns a function that confirms the preview */
-async function preview({ client }: TestServer, value = "locked", ttl = false): Promise<() => Promise<Response>> {
+async function preview({ client }: TestServer, value = "locked", ttl = false): Promise<(expiry?: "any") => Promise<Response>> {
   await (ttl ? client.set(KEY, value, "EX", 600) : client.set(KEY, value));
   await untilWatched();
   const { holdId } = await dataOf(send(value, { dryRun: true }), forceExpireAnswerSchema);
-  return () => send(value, { holdId });
+  return (expiry) => send(value, { holdId, expiry });
 }
 
 async function readOutcome(response: Promise<Response>): Promise<string> {
@@ -147,12 +147,15 @@ test.for([
   await client.config("SET", "maxclients", 1);
   await client.multi().del(KEY).set(KEY, "locked").exec();
   expect(await readOutcome(confirm())).toBe("lock_changed");
-  expect(await readOutcome((await preview(setup.server))())).toBe("expired");
+  // Without a connection for WATCH, the operator has to accept that.
+  confirm = await preview(setup.server);
+  expect(await errorOf(confirm())).toMatchObject({ details: { activeHolder: { reason: "unseen" } } });
+  expect(await readOutcome(confirm("any"))).toBe("expired");
   await client.config("SET", "maxclients", 100);
 
   confirm = await preview(setup.server);
   await moveName(setup);
-  expect(await readOutcome(confirm())).toBe("expired");
+  expect([await readOutcome(confirm()), await readOutcome(confirm("any"))]).toEqual(["lock_changed", "expired"]);
   expect(await readKeys(setup)).toEqual([null, "locked"]);
 });
 
@@ -179,7 +182,7 @@ describe.each([
     await preview(setup.server);
     await moveName(setup);
     await reconnect(setup, "changes");
-    await until(async () => (await readOutcome((await preview(setup.server))())) === "expired", "the deletion");
+    await until(async () => (await readOutcome((await preview(setup.server))("any"))) === "expired", "the deletion");
     expect(await readKeys(setup)).toEqual([null, "locked"]);
   });
 });
@@ -191,13 +194,13 @@ test("tracking on another server does not vouch for a later preview", async () =
   await reconnect(setup, "tracking");
   const { inventory } = await getCluster();
   await until(() => inventory.progress.scan().nodes[0]?.mode !== "tracking", "the node to be polled");
-  const { warnings } = await dataOf(send("locked", { dryRun: true }), forceExpireAnswerSchema);
-  expect(warnings?.filter(({ isPrevented }) => isPrevented)).toEqual([]);
+  const { activeHolder } = await dataOf(send("locked", { dryRun: true }), forceExpireAnswerSchema);
+  expect(activeHolder).toEqual({ reason: "unseen", isWatched: false });
   setup.link.redirect(setup.server.port);
   await untilWatched();
 });
 
-test("a name's use in another database does not protect a dead holder's UUID, and is named for a constant", async () => {
+test("a name's use in another database is named as a cause, and costs one more confirmation", async () => {
   const { server } = await open(await startPlain());
   const { client } = server;
   const lockElsewhere = async (): Promise<void> => {
@@ -208,11 +211,8 @@ test("a name's use in another database does not protect a dead holder's UUID, an
     }
     await client.select(0);
   };
-  let confirm = await preview(server, UUID, true);
-  await lockElsewhere();
-  expect(await readOutcome(confirm())).toBe("expired");
-
-  confirm = await preview(server);
+  const confirm = await preview(server, UUID, true);
   await lockElsewhere();
   expect((await errorOf(confirm())).message).toContain("another database");
+  expect(await readOutcome(confirm("any"))).toBe("expired");
 });

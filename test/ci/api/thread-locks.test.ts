@@ -38,7 +38,7 @@ async function start(key = KEY) {
   const preview = async () => {
     const body = { fingerprint: (await read(key)).holder?.fingerprint ?? "", reason: "Its job is gone." };
     const { holdId } = await call("POST /locks/{id}/force-expire", { params, body: { ...body, dryRun: true } });
-    return () => call("POST /locks/{id}/force-expire", { params, body: { ...body, holdId } });
+    return (expiry?: "any") => call("POST /locks/{id}/force-expire", { params, body: { ...body, holdId, expiry } });
   };
   const master = watching.cluster.masters[0] as Master;
   const releaseLock = master.releaseLock.bind(master);
@@ -59,12 +59,11 @@ if (IS_SOAK)
     await expect.poll(() => readConnection(KEY)).toMatchObject({ status: "open" });
     const expire = await preview();
     await pause(1000);
-    // On a busy machine, a timer would renew during every attempt, and the console makes only a few.
     stopRenewing();
     const renewInBurst = () => pause(10).then(hung.renew).then(hung.renew);
     await renewInBurst();
     beforeNextDelete(renewInBurst);
-    expect([await next.lock(), (await expire()).outcome, await next.lock()]).toEqual([false, "expired", true]);
+    expect([await next.lock(), (await expire("any")).outcome, await next.lock()]).toEqual([false, "expired", true]);
     keepSending(100, hung.renew);
     await next.unlock();
     await pause(1500);
@@ -163,7 +162,7 @@ test("a force-expire of a reentrant lock waits for its lowest count", async () =
   // The thread is at work when the request arrives, and enters again just before the first attempt to delete.
   await thread.lock();
   const reentered = new Promise((resolve) => beforeNextDelete(() => thread.lock().then(resolve)));
-  const results = await Promise.all([expire(), unlockWhileConsoleWaits(), reentered.then(unlockWhileConsoleWaits)]);
+  const results = await Promise.all([expire("any"), unlockWhileConsoleWaits(), reentered.then(unlockWhileConsoleWaits)]);
   expect(results).toMatchObject([{ outcome: "expired" }, true, true]);
 });
 
@@ -180,7 +179,7 @@ test("on several masters, a count that stays high on one does not hide the delet
   await expect
     .poll(() => cluster.inventory.keys.findCyclingCount(cluster.masters[0]?.id ?? "", KEY))
     .toMatchObject({ isAtRest: false });
-  const body = { fingerprint: (await read(KEY)).holder?.fingerprint ?? "", reason: "Its job is gone." };
+  const body = { fingerprint: (await read(KEY)).holder?.fingerprint ?? "", expiry: "any", reason: "Its job is gone." };
   const { outcome, nodes } = await call("POST /locks/{id}/force-expire", { params: { id: resourceIdOf(KEY) }, body });
   expect(nodes.map(({ isKept }) => isKept)).toEqual([true, undefined, undefined]);
   expect([outcome, ...(await Promise.all(world.servers.map(({ client }) => client.exists(KEY))))]).toEqual([

@@ -105,7 +105,7 @@ test("an outcome is true, in the answer and in the audit log, whatever fails dur
         ? null
         : findCount(id, name),
     );
-    const answer = await call(route, { params, body: { ...body, holdId: preview?.holdId } })
+    const answer = await call(route, { params, body: { ...body, holdId: preview?.holdId, expiry: preview && !preview.activeHolder ? undefined : "any" } })
       .catch((error) => (AppError.is(error) ? { outcome: "refused", nodes: [] } : Promise.reject(error)))
       .finally(() => vi.restoreAllMocks());
 
@@ -151,7 +151,7 @@ test("a lock stays stuck while three of five nodes are paused, but an action on 
     );
   await world.untilMessages(1);
   const issues = await readIssues();
-  const items = [{ resource, fingerprint: (await read(resource)).holder?.fingerprint ?? "" }];
+  const items = [{ resource, fingerprint: (await read(resource)).holder?.fingerprint ?? "", expiry: "any" }];
   const expire = async () =>
     (await call("POST /locks/bulk/force-expire", { body: { items, statuses: ["stuck"], reason: "It crashed." } }))
       .items;

@@ -57,10 +57,13 @@ describe.each(cases<Route>(["directly", "through nginx with a base path"], ["thr
       const words = ["force-expire", "orders:2", "--reason", "its worker is dead"];
       expect(await run([...words, "--holder", "00000000", "--yes"])).toMatchObject({ code: 1 });
       expect(await run([...words, "--holder", holder])).toMatchObject({ code: 2 }); // Nobody can answer the question.
-      expect(await run([...words, "--holder", holder, "--dry-run"])).toMatchObject({ code: 0 });
+      const { err: refusal } = await run([...words, "--holder", holder, "--yes"]);
+      expect(refusal).toMatch(/Run: .*force-expire orders:2 --holder \w+ --dry-run/);
+      expect(refusal).not.toContain("any");
+      const hold = /--hold (\S+)/.exec((await run([...words, "--holder", holder, "--dry-run"])).err)?.[1] ?? "";
       expect(await valuesOf("orders:2")).toEqual([TOKEN, TOKEN, TOKEN]);
 
-      expect(await run([...words, "--holder", holder, "--yes"])).toMatchObject({ code: 0 });
+      expect(await run([...words, "--holder", holder, "--hold", hold, "--yes"])).toMatchObject({ code: 0 });
       expect(await valuesOf("orders:2")).toEqual([null, null, null]);
       const [last] = await recordIn(commands.dataDir);
       expect(last).toMatchObject({

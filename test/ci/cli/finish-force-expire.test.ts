@@ -27,6 +27,11 @@ async function run(words: readonly string[], setting = nodes.setting) {
   return { code, text: out + err };
 }
 
+/** The options with which a dry run says to confirm it. */
+async function preview(setting?: string): Promise<string[]> {
+  return /To confirm this preview, add: (.*)/.exec((await run([...target(), "--dry-run"], setting)).text)?.[1]?.split(" ") ?? [];
+}
+
 /** The arguments of the printed force-expire command that has this flag. */
 function findCommand(text: string, flag: string): string[] {
   const [command] = new RegExp(`force-expire lock:.*${flag}.*`).exec(text) ?? [];
@@ -40,7 +45,7 @@ function findCommand(text: string, flag: string): string[] {
 async function missNode(): Promise<string> {
   await nodes.acquire("abcde", job(), LOCKED);
   nodes.cut("e");
-  const { code, text } = await run([...target(), ...CONFIRM]);
+  const { code, text } = await run([...target(), ...(await preview()), ...CONFIRM]);
   await nodes.acquire("abcd", job(), LOCKED, 900_000);
   await nodes.restore("e");
   expect(code, text).toBe(3);
@@ -82,7 +87,7 @@ test("a missed key with another expiry is not old, and --only-nodes deletes it a
 
 test.each(["a,z", "a,,b"])("--only-nodes %s is refused, and deletes nothing", async (names) => {
   await nodes.acquire("abcde", job(), LOCKED);
-  expect((await run([...target(), "--only-nodes", names, ...CONFIRM])).text).toMatch(
+  expect((await run([...target(), "--only-nodes", names, "--expiry=any", ...CONFIRM])).text).toMatch(
     /Unknown node: z|takes node names/,
   );
   expect(await nodes.values(job())).not.toContain(null);
@@ -93,7 +98,7 @@ if (IS_SOAK)
     const [single] = nodes.setting.split(",");
     await nodes.acquire("a", job(), LOCKED);
     expect((await run([...target(), "--dry-run"], single)).text).not.toContain("This may be a new holder");
-    expect(await run([...target(), ...CONFIRM], single)).toMatchObject({ code: 0 });
+    expect(await run([...target(), ...(await preview(single)), ...CONFIRM], single)).toMatchObject({ code: 0 });
     await nodes.acquire("a", job(), LOCKED);
     expect((await run([...target(), "--dry-run"], single)).text).toContain("This may be a new holder");
   });

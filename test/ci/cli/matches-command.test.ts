@@ -104,7 +104,7 @@ test("keys without a TTL that nothing watches go only with --expiry any, which t
   await Promise.all(cli.servers.map(({ client }) => client.mset("job_lock:1", "locked", "job_lock:2", "locked")));
   const words = ["force-expire", "--search", "job_lock:*", "--include", "no_expiry", "--reason", "test"];
   const refused = await cli.run([...words, "--yes", "--count", "2"]);
-  expect(refused.err).toMatch(/add --expiry any\. If such a lock is acquired again.*its new holder loses it/);
+  expect(refused.err).toMatch(/a later holder with the same value\. To accept that, add --expiry any/);
   expect([refused.code, await exists("job_lock:1")]).toEqual([1, true]);
   const { err } = await cli.run([...words, "--expiry", "any", "--dry-run"]);
   const [, command = ""] = /run: .*? (force-expire .*)/.exec(err) ?? [];
@@ -125,7 +125,7 @@ test.each(["--hold", "--expiry"])(
   "a repeated force-expire with %s spares the next holder of a constant",
   async (flag) => {
     const name = `lock:repeat:${flag.slice(2)}`;
-    const acquire = () => Promise.all(cli.servers.map(({ client }) => client.set(name, "1")));
+    const acquire = () => Promise.all(cli.servers.map(({ client }) => client.set(name, "1", "PX", HOUR_MS)));
     const words = ["force-expire", name, "--holder", fingerprintOf("1"), "--reason", "test"];
     const preview = async () => JSON.parse((await cli.run([...words, "--dry-run", "--json"])).out);
     await acquire();
@@ -171,7 +171,7 @@ test.each(
   for (const { client } of cli.servers)
     await client.call("ACL", "SETUSER", "ops", "reset", "on", ">secret", "&*", "+@all", ...rules);
   const env = { REDLOCK_NODES: cli.nodes.join(",").replaceAll("://", "://ops:secret@") };
-  const single = ["lock:denied:1", "--holder", fingerprintOf(token), "--reason", "test", "--yes"];
+  const single = ["lock:denied:1", "--holder", fingerprintOf(token), "--expiry=any", "--reason", "test", "--yes"];
   const search = ["--search", "lock:denied:*", "--include", "held,possible", ...confirm(1)];
   for (const words of what === "the key" ? [single] : [single, search]) {
     const { code, out, err } = await cli.run(["force-expire", ...words], env);

@@ -40,30 +40,9 @@ const CASES: readonly Case[] = VALUES.flatMap((value, valueIndex) =>
   ),
 ).filter(({ value, hasTtl, event }) => value !== "engine" || (hasTtl && !event.startsWith("taken")));
 
-const isSameHold = ({ event }: Case): boolean => event === "nothing" || event === "renewed";
-
-/** What the caller can know about the time since the preview. */
-function findKnowledge({ caller }: Case, watch: Watch): "commands" | "writes" | "a gap" | "nothing" {
-  if (caller === "command" || watch === "polled") return "nothing";
-  if (watch.startsWith("trace")) return "commands";
-  return watch === "tracking" ? "writes" : "a gap";
-}
-
-/** The later holds that the manual says may be removed. */
-function isDocumentedLimit(each: Case, watch: Watch): boolean {
-  const knowledge = findKnowledge(each, watch);
-  if (knowledge === "nothing") return !each.hasTtl && (each.value === "fixed ID" || each.caller !== "command");
-  return knowledge === "writes" && each.event === "taken again in one step" && each.hasTtl && each.value !== "constant";
-}
-
-/** The previewed holds that look exactly like a later one to the caller. */
-function isIndistinguishable(each: Case, watch: Watch): boolean {
-  if (each.value === "engine" || (each.event === "nothing" && each.hasTtl)) return false;
-  const knowledge = findKnowledge(each, watch);
-  // A command lacks the watch of the console that made the preview.
-  if (knowledge === "nothing") return each.hasTtl || (each.caller === "command" && each.value !== "fixed ID");
-  if (knowledge === "writes") return each.event === "renewed" && (!each.hasTtl || each.value === "constant");
-  return knowledge === "a gap";
+/** Whether the caller can prove that a key is untouched: by its expiry, or by an unbroken watch. */
+function isProvable({ hasTtl, caller }: Case, watch: Watch): boolean {
+  return hasTtl || (caller !== "command" && (watch === "tracking" || watch === "trace"));
 }
 
 const REDISSON = `redis.call('hset', KEYS[1], ARGV[1], 1)
@@ -157,22 +136,17 @@ describe.each([
     }
     await settle();
     const previewed = [];
-    const unwarned = [];
-    const promised: Case[] = [];
     for (const { each, name } of locks) {
       const body = {
         fingerprint: (await cluster.inventory.lookup.detail(name)).holder?.fingerprint ?? "",
         reason: "stuck",
       };
       const input = inputOf({ resource: name }, { ...body, dryRun: true });
-      const { holdId, warnings = [] } = await forceExpire.run(input, contextOf("same console"));
-      const isWarned = warnings.some(({ kind }) => /^(not_watched|constant_value|holders_indist)/.test(kind));
-      if (isWarned !== (each.value === "constant" || (watch === "polled" && each.value !== "engine")))
-        unwarned.push(each);
-      if (warnings.some(({ isPrevented }) => isPrevented) && each.caller !== "command") promised.push(each);
-      previewed.push({ each, name, body: { ...body, holdId, dryRun: false } });
+      const { holdId, activeHolder } = await forceExpire.run(input, contextOf("same console"));
+      const needsWord = each.value === "engine" ? "alive" : watch === "polled" && !each.hasTtl ? "unseen" : undefined;
+      expect(activeHolder?.reason, name).toBe(needsWord);
+      previewed.push({ each, name, body: { ...body, holdId, isLock: true, dryRun: false } });
     }
-    expect(unwarned).toEqual([]);
 
     if (watch.endsWith("lost")) await forbidTracking();
     if (watch.endsWith("lost") || watch === "reconnected") await everywhere(killTracking);
@@ -197,11 +171,8 @@ describe.each([
       );
       if (outcome === "expired") removed.push(each);
     }
-    expect(removed.filter((each) => !isSameHold(each) && !isDocumentedLimit(each, watch))).toEqual([]);
-    // The dialog omits a warning that is marked as prevented.
-    expect(promised.length > 0).toBe(watch !== "polled");
-    expect(removed.filter((each) => !isSameHold(each) && promised.includes(each))).toEqual([]);
-    const refused = CASES.filter((each) => isSameHold(each) && !removed.includes(each));
-    expect(refused).toEqual(CASES.filter((each) => isSameHold(each) && isIndistinguishable(each, watch)));
+    expect(removed).toEqual(
+      CASES.filter((each) => each.event === "nothing" && each.value !== "engine" && isProvable(each, watch)),
+    );
   });
 });

@@ -9,7 +9,7 @@ import { until } from "../../support/until";
 
 // Locks of other languages, written byte for byte as their clients do, and what such a client would hear when it waits.
 
-const { act, detail, everywhere, list, ownConsole, server } = apiConsole(3, {}, PATIENT_MS);
+const { detail, everywhere, list, ownConsole, remove, server } = apiConsole(3, {}, PATIENT_MS);
 beforeEach(ownConsole);
 const CLIENT = "6f0829ed-bfd3-4e6f-bba3-6f3d66cd176c";
 const clientOn = (index: number) => CLIENT.replace("6f0829ed", `6f0829e${index}`);
@@ -27,7 +27,7 @@ afterEach(() => waiter.disconnect());
 async function forced(resource: string) {
   const { holder } = await detail(resource);
   const body = { fingerprint: holder?.fingerprint, reason: "stuck job" };
-  return dataOf(act(resource, "force-expire", body), forceExpireAnswerSchema);
+  return dataOf(remove(resource, "force-expire", body), forceExpireAnswerSchema);
 }
 
 test("a Redisson RedLock is one held lock though each server knows another client, and its waiters are woken", async () => {
@@ -61,7 +61,7 @@ if (IS_SOAK)
       await until(async () => (await detail("orders")).nodes[0]?.reading === "unknown", "the node to be silent");
       expect((await detail("orders")).holder?.fingerprint).toBe(holder?.fingerprint);
       const body = { fingerprint: holder?.fingerprint, reason: "stuck job" };
-      const answer = await dataOf(act("orders", "force-expire", body), forceExpireAnswerSchema);
+      const answer = await dataOf(remove("orders", "force-expire", body), forceExpireAnswerSchema);
       expect(answer).toMatchObject({ outcome: "partial", freeFromMs: 0 });
       expect(answer.nodes.map(({ result }) => result)).toEqual(["unreachable", "deleted", "deleted"]);
     } finally {
@@ -80,7 +80,7 @@ test("a Redisson RedLock stays the same lock when the node restarts empty whose 
   expect(lock).toMatchObject({ holder: { fingerprint: holder?.fingerprint }, votes: 2, firstSeenAt });
   expect(lock.timeline.map(({ kind }) => kind)).not.toContain("handed_over");
   const body = { fingerprint: holder?.fingerprint, reason: "stuck job" };
-  const answer = await dataOf(act("orders", "force-expire", body), forceExpireAnswerSchema);
+  const answer = await dataOf(remove("orders", "force-expire", body), forceExpireAnswerSchema);
   expect(answer).toMatchObject({ outcome: "expired" });
 
   await everywhere((client, index) => client.hset("orders", `${clientOn(index + 5)}:42`, "1"));
@@ -126,7 +126,7 @@ test("a reader of a Redisson lock is taken out with its keys, but not when anoth
   const { holder } = await detail("orders");
   await client.hset("orders", `${clientOn(1)}:7`, "1");
   const body = { fingerprint: holder?.fingerprint, reason: "stuck job" };
-  expect(await errorOf(act("orders", "force-expire", body))).toMatchObject({ code: "lock_changed" });
+  expect(await errorOf(remove("orders", "force-expire", body))).toMatchObject({ code: "lock_changed" });
   await client.hdel("orders", `${clientOn(1)}:7`);
   expect(await forced("orders")).toMatchObject({ outcome: "expired" });
   await until(() => heard.length > 0, "the message to the waiters");
@@ -243,15 +243,15 @@ test("a number that a rule calls a lock is force-expired singly with a warning, 
   await server("a").client.mset(key, 1, counter, 1);
   const body = { fingerprint: fingerprintOf("1"), reason: "stuck job" };
   const refusal = { code: "layout_refused" };
-  expect(await errorOf(act(key, "force-expire", body))).toMatchObject(refusal);
+  expect(await errorOf(remove(key, "force-expire", body))).toMatchObject(refusal);
   await callApi("rules", { method: "POST", body: { pattern: "shop:mail:de:*", kind: "locks" } });
   expect((await detail(key)).actions).toMatchObject({ force_expire: { allowed: true } });
-  expect(await errorOf(act(counter, "force-expire", body))).toMatchObject(refusal);
-  expect(await errorOf(act(key, "revoke", body))).toMatchObject(refusal);
+  expect(await errorOf(remove(counter, "force-expire", body))).toMatchObject(refusal);
+  expect(await errorOf(remove(key, "revoke", body))).toMatchObject(refusal);
   const items = [{ resource: key, fingerprint: body.fingerprint }];
   const bulk = await callApi("locks/bulk/force-expire", { method: "POST", body: { items, reason: body.reason } });
   expect(await bulk.text()).toContain(refusal.code);
-  const { outcome, warnings } = await dataOf(act(key, "force-expire", body), forceExpireAnswerSchema);
+  const { outcome, warnings } = await dataOf(remove(key, "force-expire", body), forceExpireAnswerSchema);
   expect([outcome, warnings?.[0]?.text]).toEqual(["expired", expect.stringContaining("The value is a number")]);
   expect(await server("a").client.keys("shop:*")).toEqual([counter]);
 });

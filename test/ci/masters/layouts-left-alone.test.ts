@@ -8,7 +8,7 @@ import { until } from "../../support/until";
 // What the console must not list, or not take away: ordinary values, what clients keep beside their locks, and locks that are more than
 // a key.
 
-const { act, detail, everywhere, list, ownConsole, server } = apiConsole(3, {}, PATIENT_MS);
+const { act, detail, everywhere, list, ownConsole, remove, server } = apiConsole(3, {}, PATIENT_MS);
 beforeEach(ownConsole);
 const CLIENT = "6f0829ed-bfd3-4e6f-bba3-6f3d66cd176c";
 const readers = Array.from({ length: 20 }, (_, thread) => `${CLIENT}:${thread}`);
@@ -26,7 +26,7 @@ test.each([
   const { holder, layout } = await detail(key);
   expect(layout).not.toBeNull();
   const body = { fingerprint: holder?.fingerprint, reason: "stuck job" };
-  const error = await errorOf(act(key, "force-expire", body));
+  const error = await errorOf(remove(key, "force-expire", body));
   expect(error).toMatchObject({ status: 409, code: "layout_refused" });
   expect(await server("a").client.exists(key)).toBe(1);
 });
@@ -42,7 +42,7 @@ test.each([
   const { holder, verdict } = await detail(key);
   expect({ holder, verdict }).toMatchObject({ verdict: "held", holder: { label: "20 readers" } });
   expect((await list()).locks.map(({ resource }) => resource)).toEqual([key]);
-  const error = await errorOf(act(key, "force-expire", { fingerprint: holder?.fingerprint, reason: "stuck job" }));
+  const error = await errorOf(remove(key, "force-expire", { fingerprint: holder?.fingerprint, reason: "stuck job" }));
   expect(error).toMatchObject({ code: "layout_refused", message: expect.stringContaining("to compare") });
 });
 
@@ -96,7 +96,7 @@ test.each([
   const acquired = callApi("locks", { method: "POST", body: { resources, ttlMs: 1000 } });
   expect(await errorOf(acquired)).toMatchObject(refused);
   const body = { fingerprint: fingerprintOf("17"), reason: "stuck job" };
-  expect(await errorOf(act(key, "force-expire", body))).toMatchObject({ code: "layout_refused" });
+  expect(await errorOf(remove(key, "force-expire", body))).toMatchObject({ code: "layout_refused" });
   expect(await server("a").client.get(guardKey)).toBe("17");
   expect(await server("a").client.pttl(guardKey)).toBe(-1);
 });
@@ -104,7 +104,7 @@ test.each([
 test("a lock that is more than a token cannot be revoked, only forced", async () => {
   await server("a").client.hset("orders", `${CLIENT}:42`, "1");
   const { holder } = await detail("orders");
-  const error = await errorOf(act("orders", "revoke", { fingerprint: holder?.fingerprint, reason: "stuck job" }));
+  const error = await errorOf(remove("orders", "revoke", { fingerprint: holder?.fingerprint, reason: "stuck job" }));
   expect(error).toMatchObject({
     status: 409,
     code: "layout_refused",

@@ -8,7 +8,7 @@ import { cases } from "../../support/soak";
 import { until } from "../../support/until";
 
 const SERVERS = "abc";
-const { act, detail, list, ownConsole, server } = apiConsole(SERVERS.length, {}, PATIENT_MS);
+const { act, detail, list, ownConsole, remove, server } = apiConsole(SERVERS.length, {}, PATIENT_MS);
 beforeEach(ownConsole);
 
 let libraries: readonly LockLibrary[];
@@ -57,7 +57,7 @@ async function takeFromHolder(
   expect(await detail(key)).toMatchObject(held);
   expect(isWaiting).toBe(true);
   const body = { fingerprint: lock.holder?.fingerprint, reason: "stuck job" };
-  const answer = await dataOf(act(key, "force-expire", body), forceExpireAnswerSchema);
+  const answer = await dataOf(remove(key, "force-expire", body), forceExpireAnswerSchema);
   expect(answer.outcome).toBe("expired");
   await waiter;
   await until(async () => (await detail(key)).holder !== null, "the waiter's lock to be seen");

@@ -55,7 +55,8 @@ test.each(IS_SOAK ? PROVIDERS : ONE_OF_EACH_KIND)("the main job works on an imit
     .toMatchObject({ locks: [{ resource: "job:stuck", verdict: "held" }], scan: { nodes: [{ modeReason }] } });
   expect((await send("causes")).data.causes).toEqual([]);
   const { fingerprint } = (await send(lock)).data.holder;
-  expect(await send(`${lock}/force-expire`, { fingerprint, reason: "stuck" })).toMatchObject({
+  const { holdId } = (await send(`${lock}/force-expire`, { fingerprint, reason: "stuck", dryRun: true })).data;
+  expect(await send(`${lock}/force-expire`, { fingerprint, holdId, reason: "stuck" })).toMatchObject({
     data: { outcome: "expired" },
   });
   expect(await acquire()).toBe("OK");

@@ -1,3 +1,4 @@
+import { confirmBulkRemoval } from "../../support/console/confirmed";
 import { assert, expect, onTestFinished, test } from "vitest";
 import { acquireAnswerSchema } from "@/lib/api/actions";
 import { Redlock } from "@/lib/engine/redis";
@@ -5,6 +6,7 @@ import { createMasters } from "@/lib/masters";
 import { FINGERPRINT, TOKEN } from "../../support/console/api-console";
 import {
   act,
+  forceExpire,
   EVENTUALLY,
   get,
   listVerdicts,
@@ -30,7 +32,7 @@ test("the address of one replica lists, searches and force-expires the locks of 
     nodes: [{ shards, faults: [], mirror: { mode: "tracking" } }],
   });
   expect(await get("keys?contains=orders")).toMatchObject({ complete: true, keys: Array(9).fill({ database: 0 }) });
-  await post("locks/bulk/force-expire", {
+  await confirmBulkRemoval("force-expire", {
     items: names.map((resource) => ({ resource, fingerprint: FINGERPRINT })),
     reason: SEEN.reason,
   });
@@ -66,7 +68,7 @@ test("a force-expire wakes a waiter whose signal key is on another shard", async
   while ((await findShard(`lock:${name}`)) === (await findShard(`lock-signal:${name}`))) name += "s";
   await client.set(`lock:${name}`, TOKEN);
   const woken = client.blpop(`lock-signal:${name}`, 20);
-  expect(await act(`lock:${name}`, "force-expire", SEEN)).toMatchObject({ outcome: "expired" });
+  expect(await forceExpire(`lock:${name}`)).toMatchObject({ outcome: "expired" });
   expect(await woken).toEqual([`lock-signal:${name}`, "1"]);
 });
 
@@ -80,10 +82,10 @@ test("a Redisson waiter on a sharded channel is counted and woken, or the missin
     await setRights("+@all");
   });
   await waiter.ssubscribe("redisson_lock__channel:{b}");
-  const forceExpire = async (thread: number) => {
+  const expireThread = async (thread: number) => {
     await client.hset("b", `6f0829ed-bfd3-4e6f-bba3-6f3d66cd176c:${thread}`, "1");
     const { holder, waiters } = await readLock("b");
-    return { waiters, ...(await act("b", "force-expire", { ...SEEN, fingerprint: holder?.fingerprint })) };
+    return { waiters, ...(await forceExpire("b", holder?.fingerprint)) };
   };
   const heard = new Promise((resolve) => waiter.once("smessage", (_, message) => resolve(message)));
   expect(await forceExpire(42)).toMatchObject({ waiters: { count: 1 }, outcome: "expired", warnings: [] });

@@ -121,9 +121,9 @@ test("operators and webhooks learn where a holder is, and viewers only whether i
   await expectNoIdentity(viewer, id);
   expect((await call(viewer, `locks?exclude=host:${HOST}`)).total).toBe(1);
 
-  const items = [{ resource: LOCK, fingerprint: fingerprintOf(token) }];
+  const items = [{ resource: LOCK, fingerprint: fingerprintOf(token), expiry: "any" }];
   const expire = async (options: object): Promise<Json> =>
-    (await call(operator, "locks/bulk/force-expire", { items, reason: "test", ...options })).items[0];
+    (await call(operator, "locks/bulk/force-expire", { items, reason: "test", statuses: "any", ...options })).items[0];
   expect((await expire({ dryRun: true })).answer).toMatchObject({
     connection: { name: NAME },
     mayBeConnected: true,
@@ -142,9 +142,9 @@ test("operators and webhooks learn where a holder is, and viewers only whether i
 test("a holder that no trace has identified counts as possibly connected", async () => {
   const [operator, token, client] = [await cookieOf("operator"), randomUUID(), started.servers[0]?.client];
   await client?.multi().set("draft", token, "PX", 600_000).rename("draft", "lock:untraced").exec();
-  const items = [{ resource: "lock:untraced", fingerprint: fingerprintOf(token) }];
+  const items = [{ resource: "lock:untraced", fingerprint: fingerprintOf(token), expiry: "any" }];
   const expire = async (options: object): Promise<Json> =>
-    (await call(operator, "locks/bulk/force-expire", { items, reason: "test", ...options })).items[0];
+    (await call(operator, "locks/bulk/force-expire", { items, reason: "test", statuses: "any", ...options })).items[0];
   const { connection, mayBeConnected } = (await expire({ dryRun: true })).answer;
   expect([connection, mayBeConnected]).toEqual([undefined, true]);
   expect((await expire({ skipConnected: true })).error.code).toBe("status_changed");

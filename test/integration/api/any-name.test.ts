@@ -1,6 +1,7 @@
+import { confirmRemoval } from "../../support/console/confirmed";
 import { expect, test } from "vitest";
 import { forceExpireAnswerSchema } from "@/lib/api/actions";
-import { callApi, dataOf } from "../../support/console/api";
+import { dataOf } from "../../support/console/api";
 import { apiConsole, FINGERPRINT } from "../../support/console/api-console";
 import { settled } from "../../support/console/settled";
 
@@ -15,7 +16,7 @@ test("a lock of any name is forced through the id of the list, and `bulk` by its
   for (const { id, resource } of [...listed, { id: "bulk", resource: "bulk" }]) {
     await real.setByHand(resource);
     const body = { fingerprint: FINGERPRINT, reason: "its client is gone" };
-    await dataOf(callApi(`locks/${id}/force-expire`, { method: "POST", body }), forceExpireAnswerSchema);
+    await dataOf(confirmRemoval(`locks/${id}/force-expire`, body), forceExpireAnswerSchema);
     expect([resource, await real.holders(resource)]).toEqual([resource, [null, null, null]]);
   }
 });

@@ -1,3 +1,4 @@
+import { confirmBulkRemoval, toConfirmation } from "../../support/console/confirmed";
 import { once } from "node:events";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { extendAnswerSchema, forceExpireAnswerSchema, revokeAnswerSchema } from "@/lib/api/actions";
@@ -8,7 +9,7 @@ import { settled } from "../../support/console/settled";
 import { ownName } from "../../support/own-name";
 import { until } from "../../support/until";
 
-const { acquire, act, detail, holders, list, ownConsole, server, setByHand } = apiConsole(5);
+const { acquire, act, detail, holders, list, ownConsole, remove, server, setByHand } = apiConsole(5);
 
 describe("force-expire", () => {
   const body = { fingerprint: FINGERPRINT, reason: "stuck job" };
@@ -20,12 +21,12 @@ describe("force-expire", () => {
     expect(plan.oldHolderMayActForMs).toBeGreaterThan(50_000);
     expect(await holders(ownName())).toEqual(Array(5).fill(TOKEN));
 
-    const answer = await dataOf(act(ownName(), "force-expire", body), forceExpireAnswerSchema);
+    const answer = await dataOf(remove(ownName(), "force-expire", body), forceExpireAnswerSchema);
     expect(answer.outcome).toBe("expired");
     expect(answer.nodes.map(({ result }) => result)).toEqual(Array(5).fill("deleted"));
     expect(await holders(ownName())).toEqual(Array(5).fill(null));
 
-    expect(await errorOf(act(ownName(), "force-expire", body))).toMatchObject({ status: 409, code: "lock_changed" });
+    expect(await errorOf(remove(ownName(), "force-expire", body))).toMatchObject({ status: 409, code: "lock_changed" });
   });
 
   test("says how long the holder may still act also when a flush took its majority", async () => {
@@ -45,7 +46,7 @@ describe("force-expire", () => {
     await setByHand("restored");
     for (const name of "de") await server(name).client.save();
     const expiresAt = Date.now() + (await server("d").client.pttl("restored"));
-    await dataOf(act("restored", "force-expire", body), forceExpireAnswerSchema);
+    await dataOf(remove("restored", "force-expire", body), forceExpireAnswerSchema);
     await settled();
     expect((await list("?q=restored")).total).toBe(0);
     for (const name of "de") {
@@ -70,7 +71,7 @@ describe("force-expire", () => {
     await setByHand("frozen");
     expect((await detail("frozen")).verdict).toBe("held");
     const expiresAt = Date.now() + (await server("e").client.pttl("frozen"));
-    await dataOf(act("frozen", "force-expire", body), forceExpireAnswerSchema);
+    await dataOf(remove("frozen", "force-expire", body), forceExpireAnswerSchema);
     await settled();
     expect((await list("?q=frozen")).total).toBe(0);
     await server("e").client.set("frozen", TOKEN, "PXAT", expiresAt);
@@ -82,14 +83,14 @@ describe("force-expire", () => {
 
   test("leaves a lock alone that changed hands", async () => {
     await setByHand(ownName(), "abcde", "f".repeat(40));
-    expect(await errorOf(act(ownName(), "force-expire", body))).toMatchObject({ status: 409, code: "lock_changed" });
+    expect(await errorOf(remove(ownName(), "force-expire", body))).toMatchObject({ status: 409, code: "lock_changed" });
     expect(await holders(ownName())).toEqual(Array(5).fill("f".repeat(40)));
   });
 
   test("deletes only the token that was seen, also where another shares the nodes", async () => {
     await setByHand(ownName(), "abc");
     await setByHand(ownName(), "d", "f".repeat(40));
-    const answer = await dataOf(act(ownName(), "force-expire", body), forceExpireAnswerSchema);
+    const answer = await dataOf(remove(ownName(), "force-expire", body), forceExpireAnswerSchema);
     expect(answer.nodes.map(({ result }) => result)).toEqual(["deleted", "deleted", "deleted", "changed", "gone"]);
     expect(answer.nodes[3]?.remainingMs).toBeGreaterThan(0);
     expect(await holders(ownName())).toEqual([null, null, null, "f".repeat(40), null]);
@@ -97,17 +98,17 @@ describe("force-expire", () => {
 
   test("deletes a key that would never have expired, on the chosen nodes only", async () => {
     await Promise.all([..."abcde"].map((name) => server(name).client.set(ownName(), TOKEN)));
-    const some = await dataOf(act(ownName(), "force-expire", { ...body, nodes: ["a", "b"] }), forceExpireAnswerSchema);
+    const some = await dataOf(remove(ownName(), "force-expire", { ...body, nodes: ["a", "b"] }), forceExpireAnswerSchema);
     expect(some).toMatchObject({ outcome: "partial", oldHolderMayActForMs: null, freeFromMs: null });
     expect(await holders(ownName())).toEqual([null, null, TOKEN, TOKEN, TOKEN]);
-    expect(await errorOf(act(ownName(), "force-expire", { ...body, nodes: ["z"] }))).toMatchObject({ status: 404 });
+    expect(await errorOf(remove(ownName(), "force-expire", { ...body, nodes: ["z"] }))).toMatchObject({ status: 404 });
   });
 
   test("refuses where deleting does harm", async () => {
     const value = "123e4567-e89b-42d3-a456-426614174000:7";
     await setByHand("bull:mail:17:lock", "abcde", value);
     const refused = { fingerprint: fingerprintOf(value), reason: "stuck job" };
-    expect(await errorOf(act("bull:mail:17:lock", "force-expire", refused))).toMatchObject({ code: "layout_refused" });
+    expect(await errorOf(remove("bull:mail:17:lock", "force-expire", refused))).toMatchObject({ code: "layout_refused" });
   });
 });
 
@@ -116,7 +117,7 @@ test("revoke keeps the remaining time and locks the holder out", async () => {
   const { token = "", fingerprint = "" } = answer.lock ?? {};
   const before = await server("c").client.pttl("orders:7");
   const body = { fingerprint, reason: "operator takes over" };
-  const revoked = await dataOf(act("orders:7", "revoke", body), revokeAnswerSchema);
+  const revoked = await dataOf(remove("orders:7", "revoke", body), revokeAnswerSchema);
   expect(revoked.outcome).toBe("revoked");
   expect(await server("c").client.get("orders:7")).toMatch(/^revoked:[0-9a-f]{40}$/);
   const after = await server("c").client.pttl("orders:7");
@@ -136,28 +137,32 @@ describe.each([
   const set = (key: string, seconds = 600) => server("a").client.set(key, "1", "EX", seconds);
   const get = (key: string) => server("a").client.get(key);
 
-  test("a repeated request leaves the next holder alone", async () => {
+  test("a request without a preview is refused, and a repeated one leaves the next holder alone", async () => {
     const key = `${ownName()}:lock`;
     await set(key);
-    await send(key);
+    const refusal = await errorOf(act(key, verb, body));
+    expect(refusal).toMatchObject({ status: 400, details: { doubt: "no_preview" } });
+    expect([refusal.message.includes("any"), await get(key)]).toEqual([false, "1"]);
+    const { holdId } = await send(key, { dryRun: true });
+    await send(key, { holdId });
     expect(await get(key)).not.toBe("1");
-    await set(key);
-    expect(await errorOf(act(key, verb, body))).toMatchObject({ status: 409, code: "lock_changed" });
+    await set(key, 900);
+    expect(await errorOf(act(key, verb, { ...body, holdId }))).toMatchObject({ status: 409, code: "lock_changed" });
     expect(await get(key)).toBe("1");
     await send(key, { expiry: (await send(key, { dryRun: true })).expiry });
     expect(await get(key)).not.toBe("1");
   });
 
-  test("a repeated bulk request leaves the next holders alone", async () => {
+  test("a bulk request without previews changes nothing", async () => {
     const keys = [`${ownName()}:1:lock`, `${ownName()}:2:lock`];
+    for (const key of keys) await set(key);
     const items = keys.map((resource) => ({ resource, fingerprint: body.fingerprint }));
-    const round = async () => {
-      for (const key of keys) await set(key);
-      await callApi(`locks/bulk/${verb}`, { method: "POST", body: { items, reason: body.reason } });
-      return Promise.all(keys.map(get));
-    };
-    expect(await round()).not.toContain("1");
-    expect(await round()).toEqual(["1", "1"]);
+    const sent = { items, statuses: "any", reason: body.reason };
+    const { data } = await (await callApi(`locks/bulk/${verb}`, { method: "POST", body: sent })).json();
+    expect(data.items).toMatchObject(Array(2).fill({ error: { details: { doubt: "no_preview" } } }));
+    expect(await Promise.all(keys.map(get))).toEqual(["1", "1"]);
+    await confirmBulkRemoval(verb, sent);
+    expect(await Promise.all(keys.map(get))).not.toContain("1");
   });
 
   test.each([30, 601])("a holder that came after the dry run with a TTL of %is keeps its lock", async (seconds) => {
@@ -172,9 +177,9 @@ describe.each([
   });
 
   test.each([
-    ["job:*:lock", "1", ["may_not_be_lock", "holders_indistinguishable"]],
-    ["mutex:*", "on", ["may_not_be_lock", "holders_indistinguishable"]],
-    ["sess:*", '{"user":7}', ["may_not_be_lock", "holders_indistinguishable"]],
+    ["job:*:lock", "1", ["may_not_be_lock"]],
+    ["mutex:*", "on", ["may_not_be_lock"]],
+    ["sess:*", '{"user":7}', ["may_not_be_lock"]],
     ["refresh:*", TOKEN, ["may_not_be_lock"]],
     ["user:sherlock:*:apikey", TOKEN, ["may_not_be_lock"]],
     ["account_locked:*", TOKEN, ["may_not_be_lock"]],
@@ -182,8 +187,9 @@ describe.each([
   ])("the dry run and the action have the warnings for %s", async (pattern, value, kinds) => {
     const key = pattern.replace("*", ownName());
     await server("a").client.set(key, value);
-    for (const dryRun of [true, false]) {
-      const { warnings } = await send(key, { fingerprint: fingerprintOf(value), reason: verb, dryRun });
+    const preview = await send(key, { fingerprint: fingerprintOf(value), dryRun: true });
+    const done = await send(key, { fingerprint: fingerprintOf(value), ...toConfirmation(preview) });
+    for (const { warnings } of [preview, done]) {
       expect(warnings?.map(({ kind }) => kind)).toEqual(
         verb === "revoke" ? [...kinds, "no_ttl", "holder_not_notified"] : kinds,
       );
@@ -193,13 +199,13 @@ describe.each([
 
 test("revoking a lock without a TTL warns that it will never expire, and the advice then frees it", async () => {
   for (const name of "abcde") await server(name).client.set("lock:labels", TOKEN);
-  const revoke = (dryRun: boolean) =>
-    dataOf(act("lock:labels", "revoke", { fingerprint: FINGERPRINT, reason: "stuck job", dryRun }), revokeAnswerSchema);
-  expect((await revoke(true)).warnings).toContainEqual(expect.objectContaining({ kind: "no_ttl" }));
-  await revoke(false);
+  const body = { fingerprint: FINGERPRINT, reason: "stuck job" };
+  const { warnings } = await dataOf(act("lock:labels", "revoke", { ...body, dryRun: true }), revokeAnswerSchema);
+  expect(warnings).toContainEqual(expect.objectContaining({ kind: "no_ttl" }));
+  await remove("lock:labels", "revoke", body);
   const { advice, holder } = await detail("lock:labels");
   expect(advice).toMatchObject({ action: "force_expire", check: expect.stringContaining("stopped") });
-  await act("lock:labels", "force-expire", { fingerprint: holder?.fingerprint, reason: "as advised" });
+  await remove("lock:labels", "force-expire", { fingerprint: holder?.fingerprint, reason: "as advised" });
   expect((await acquire("lock:labels")).outcome).toBe("acquired");
 });
 
@@ -234,11 +240,27 @@ describe("an identified holder", () => {
   test.each(["revoke", "force-expire"])("is notified of a bulk %s, and named in the audit log", async (verb) => {
     const { lock, fingerprint } = await hold(verb);
     const body = { items: [{ resource: verb, fingerprint }], reason };
-    expect((await callApi(`locks/bulk/${verb}`, { method: "POST", body })).status).toBe(200);
+    const byDefault = await readData(callApi(`locks/bulk/${verb}`, { method: "POST", body }));
+    expect(byDefault.items).toMatchObject([{ error: { code: "status_changed", message: expect.stringContaining("send `statuses`") } }]);
+    expect(await holders(verb)).toEqual(Array(5).fill(lock.token));
+    expect((await confirmBulkRemoval(verb, body)).status).toBe(200);
     await until(() => lock.signal.aborted, "the signal to abort");
     expect(() => lock.check()).toThrow();
     const { entries } = await readData(callApi(`audit?resource=${verb}`));
     expect(entries[0].details.items).toMatchObject([{ client: { name: verb, pid: process.pid } }]);
+  });
+
+  test("that is alive loses its lock only if the operator accepts that", async () => {
+    const { lock, fingerprint } = await hold("alive");
+    const body = { fingerprint, reason };
+    const { holdId, activeHolder } = await readData(act("alive", "force-expire", { ...body, dryRun: true }));
+    expect(activeHolder).toEqual({ reason: "alive", isWatched: true });
+    for (const more of [{}, { holdId }])
+      expect(await errorOf(act("alive", "force-expire", { ...body, ...more }))).toMatchObject({
+        details: { doubt: "active_holder" },
+      });
+    expect(await holders("alive")).toEqual(Array(5).fill(lock.token));
+    expect((await readData(act("alive", "force-expire", { ...body, holdId, expiry: "any" }))).outcome).toBe("expired");
   });
 
   test("can be the console, which does not release on its caller's behalf", async () => {
@@ -252,23 +274,12 @@ describe("an identified holder", () => {
   });
 });
 
-test("a preview does not deny that Laravel's random value is unique", async () => {
-  const [key, value] = [`${ownName()}:framework/schedule-${"a".repeat(40)}`, "kQzRmVtXbNwLpHsD"];
-  await setByHand(key, "a", value);
-  const body = { fingerprint: fingerprintOf(value), reason: "stuck job", dryRun: true };
-  const { warnings } = await dataOf(act(key, "force-expire", body), forceExpireAnswerSchema);
-  expect(JSON.stringify(warnings)).toContain("may not be a unique token");
-});
-
 test("a bulk action takes a name that is too long to acquire", async () => {
   const keys = [ownName(), ownName().padEnd(1100, "x")];
   for (const key of keys) await setByHand(key);
   const items = keys.map((resource) => ({ resource, fingerprint: FINGERPRINT }));
-  for (const dryRun of [true, false]) {
-    const body = { items, reason: "stuck job", dryRun };
-    const { data } = await (await callApi("locks/bulk/force-expire", { method: "POST", body })).json();
-    expect(data.items).toMatchObject(Array(2).fill({ answer: { outcome: "expired" } }));
-  }
+  const { data } = await (await confirmBulkRemoval("force-expire", { items, reason: "stuck job" })).json();
+  expect(data.items).toMatchObject(Array(2).fill({ answer: { outcome: "expired" } }));
   expect(await holders(keys[1] ?? "")).toEqual(Array(5).fill(null));
 });
 

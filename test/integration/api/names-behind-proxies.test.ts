@@ -59,7 +59,7 @@ test("a lock of any name is read and force-expired behind a proxy, and its id st
           resource,
           verdict: "held",
         });
-      const body = { fingerprint: FINGERPRINT, reason: "its client is gone" };
+      const body = { fingerprint: FINGERPRINT, expiry: "any", reason: "its client is gone" };
       await dataOf(send("POST /locks/{id}/force-expire", body), forceExpireAnswerSchema);
       expect(await real.holders(resource)).toEqual([null]);
     }),

@@ -17,6 +17,7 @@ const { act, detail, everywhere, holders, server } = apiConsole(3);
 const UUID = "3f2a9c1b-77d0-4ab8-9f3a-91c25b77d0ab";
 const job = () => `lock:${ownName()}`;
 const CHANGED = { code: "lock_changed" };
+const ACTIVE = { ...CHANGED, details: { doubt: "active_holder" } };
 const REDISSON = "redis.call('hincrby', KEYS[1], ARGV[1], 1) redis.call('pexpire', KEYS[1], ARGV[2])";
 
 type Acquire = (client: Redis) => Promise<unknown>;
@@ -47,7 +48,7 @@ describe.each([
   ["revoke", "a UUID", set(UUID)],
   ["force-expire", "a constant", set("1")],
   ["force-expire", "no TTL", (client: Redis) => client.set(job(), `worker-${UUID}`)],
-])("%s with %s", (verb, kind, acquire) => {
+])("%s with %s", (verb, _, acquire) => {
   test("spares a hold that began right after the previewed one, also in bulk", async () => {
     await everywhere(acquire);
     const body = await preview(verb);
@@ -57,23 +58,32 @@ describe.each([
     expect(await errorOf(act(job(), verb, body))).toMatchObject(CHANGED);
     const { reason, fingerprint, holdId } = body;
     const items = [{ resource: job(), fingerprint, holdId }];
-    const bulk = await callApi(`locks/bulk/${verb}`, { method: "POST", body: { items, reason } });
+    const bulk = await callApi(`locks/bulk/${verb}`, { method: "POST", body: { items, reason, statuses: "any" } });
     expect((await bulk.json()).data.items).toMatchObject([{ error: CHANGED }]);
     expect(await dump()).toEqual(before);
   });
 
-  // Tracking can report a release and an acquire as one write.
-  const trustsRenewals = kind !== "a constant" && kind !== "no TTL";
-  test(trustsRenewals ? "removes a hold that was only renewed" : "asks for a new preview after a write", async () => {
+  test("removes a renewed hold only if the operator accepts an active holder", async () => {
     await everywhere(acquire);
     const [body, before] = [await preview(verb), await dump()];
     await renew();
-    if (!trustsRenewals) {
-      const refusal = await errorOf(act(job(), verb, body));
-      expect(refusal).toMatchObject({ ...CHANGED, message: expect.stringContaining("can remove a new holder's lock") });
-    }
-    expect((await act(job(), verb, trustsRenewals ? body : await preview(verb))).status).toBe(200);
+    expect(await errorOf(act(job(), verb, body))).toMatchObject(ACTIVE);
+    expect(await dump()).toEqual(before);
+    expect((await act(job(), verb, { ...body, expiry: "any" })).status).toBe(200);
     expect(await dump()).not.toEqual(before);
+  });
+
+  test("spares a hold that was released and acquired in one step", async () => {
+    await everywhere(acquire);
+    const body = await preview(verb);
+    await everywhere((client) => {
+      const steps = client.multi().del(job());
+      acquire(steps as unknown as Redis);
+      return steps.exec();
+    });
+    const before = await dump();
+    expect(await errorOf(act(job(), verb, body))).toMatchObject(CHANGED);
+    expect(await dump()).toEqual(before);
   });
 });
 
@@ -89,14 +99,14 @@ async function beforeDeletion(run: () => Promise<void>) {
   onTestFinished(() => spy.mockRestore());
 }
 
-test("a renewal between the check and the deletion does not stop a force-expire", async () => {
+test("a renewal between the check and the deletion keeps that key", async () => {
   await everywhere(set("0123456789abcdef0123456789abcdef"));
   const body = await preview();
   await beforeDeletion(async () => {
     await server("a").client.pexpire(job(), 90_000);
   });
-  expect((await (await act(job(), "force-expire", body)).json()).data.outcome).toBe("expired");
-  expect(await holders(job())).toEqual([null, null, null]);
+  expect((await (await act(job(), "force-expire", body)).json()).data.outcome).toBe("partial");
+  expect(await holders(job())).toEqual([expect.any(String), null, null]);
 });
 
 test("a hold that begins between the check and the deletion is spared", async () => {
@@ -156,7 +166,7 @@ describe("a reading of the nodes' clocks that waits in a busy console", () => {
     await renew();
     await settled();
     await probeLate();
-    expect((await act(job(), "force-expire", body)).status).toBe(200);
+    expect((await act(job(), "force-expire", { ...body, expiry: "any" })).status).toBe(200);
   });
 
   test("does not make a new hold look like the previewed one", async () => {
@@ -168,7 +178,7 @@ describe("a reading of the nodes' clocks that waits in a busy console", () => {
     await preview();
     await probeLate();
     await renew();
-    expect(await errorOf(act(job(), "force-expire", body))).toMatchObject(CHANGED);
+    expect(await errorOf(act(job(), "force-expire", { ...body, expiry: "any" }))).toMatchObject(CHANGED);
   });
 });
 
@@ -190,14 +200,6 @@ describe("another process", () => {
     return other;
   }
 
-  test("recognizes the first renewal of a lock that is older than the process", async () => {
-    await everywhere(redisson);
-    const other = await startOther();
-    const body = await preview();
-    await renew();
-    expect(await confirm(body, other)).toMatchObject({ outcome: "expired" });
-  });
-
   test("spares the next hold of a lock without a TTL that is older than the process", async () => {
     const acquire: Acquire = (client) => client.set(job(), `worker-${UUID}`);
     await everywhere(acquire);
@@ -216,11 +218,12 @@ describe("another process", () => {
     const first = await preview();
     await release();
     await everywhere(redisson);
-    await expect(confirm(first, other)).rejects.toMatchObject(CHANGED);
+    await settled({ inventory });
+    await expect(confirm({ ...first, expiry: "any" }, other)).rejects.toMatchObject(CHANGED);
     await settled({ inventory });
     const second = await preview();
     await renew();
-    expect(await confirm(second, other)).toMatchObject({ outcome: "expired" });
+    expect(await confirm({ ...second, expiry: "any" }, other)).toMatchObject({ outcome: "expired" });
   });
 
   test("compares the expiry if it was not, unless told to ignore it", async () => {

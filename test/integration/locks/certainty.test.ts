@@ -4,7 +4,7 @@ import { Redlock } from "@/lib/engine/redis";
 import { apiConsole, PATIENT_MS } from "../../support/console/api-console";
 import { settled } from "../../support/console/settled";
 
-const { acquire, act, detail, list, ownConsole, server } = apiConsole(1, {}, PATIENT_MS);
+const { acquire, detail, list, ownConsole, remove, server } = apiConsole(1, {}, PATIENT_MS);
 const hex = (length: number): string => randomBytes(length / 2).toString("hex");
 
 test("one server's locks are confirmed, and look-alikes are listed after them without becoming problems", async () => {
@@ -33,7 +33,7 @@ test("one server's locks are confirmed, and look-alikes are listed after them wi
   const flag = await detail("app:jobs:gc:lock");
   expect(flag).toMatchObject({ mayNotBeLock: true, stuck: false, advice: { action: "investigate" } });
   const body = { fingerprint: flag.holder?.fingerprint, reason: "The job has ended" };
-  expect(await (await act(flag.resource, "force-expire", body)).text()).toContain("may_not_be_lock");
+  expect(await (await remove(flag.resource, "force-expire", body)).text()).toContain("may_not_be_lock");
   expect(await server("a").client.exists(flag.resource)).toBe(0);
 });
 
@@ -41,7 +41,7 @@ test("the console's own lock is confirmed, also after a revoke", async () => {
   await acquire("orders:42");
   const { confirmedBy, holder } = await detail("orders:42");
   expect(confirmedBy).toBe("console");
-  await act("orders:42", "revoke", { fingerprint: holder?.fingerprint, reason: "The job hangs" });
+  await remove("orders:42", "revoke", { fingerprint: holder?.fingerprint, reason: "The job hangs" });
   expect(await detail("orders:42")).toMatchObject({ revoked: true, certainty: "confirmed" });
 });
 

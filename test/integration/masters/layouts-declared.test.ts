@@ -20,7 +20,7 @@ process.env.REDLOCK_LAYOUTS = JSON.stringify([
   },
   { id: "ledger", pattern: "ledger:*", release: { refuse: "Call the ledger team first." } },
 ]);
-const { act, detail, everywhere, list, server } = apiConsole(3, {}, PATIENT_MS);
+const { detail, everywhere, list, remove, server } = apiConsole(3, {}, PATIENT_MS);
 
 test("a lock of a declared layout is listed with its holder, and forced as declared", async () => {
   await everywhere((client) => client.hset("pay:7:lock", "owner", "web-01", "beat", "17"));
@@ -40,7 +40,7 @@ test("a lock of a declared layout is listed with its holder, and forced as decla
       holder: { label: "web-01" },
     });
     const body = { fingerprint: lock.holder?.fingerprint, reason: "stuck job" };
-    expect(await dataOf(act("pay:7:lock", "force-expire", body), forceExpireAnswerSchema)).toMatchObject({
+    expect(await dataOf(remove("pay:7:lock", "force-expire", body), forceExpireAnswerSchema)).toMatchObject({
       outcome: "expired",
     });
     await until(() => heard.length > 0, "the message to the waiters");
@@ -53,6 +53,6 @@ test("a lock of a declared layout is listed with its holder, and forced as decla
 test("the operator's own reason refuses a release", async () => {
   await everywhere((client) => client.set("ledger:1", "x"));
   const { holder } = await detail("ledger:1");
-  const error = await errorOf(act("ledger:1", "force-expire", { fingerprint: holder?.fingerprint, reason: "stuck" }));
+  const error = await errorOf(remove("ledger:1", "force-expire", { fingerprint: holder?.fingerprint, reason: "stuck" }));
   expect(error).toMatchObject({ status: 409, code: "layout_refused", message: "Call the ledger team first." });
 });

@@ -6,7 +6,7 @@ import { settled } from "../../support/console/settled";
 
 // test/soak/masters/mixed-keyspace.test.ts does the same with the real libraries.
 
-const { act, detail, list, ownConsole, server } = apiConsole(1, {}, PATIENT_MS);
+const { detail, list, ownConsole, remove, server } = apiConsole(1, {}, PATIENT_MS);
 const UUID = "6f0829ed-bfd3-4e6f-bba3-6f3d66cd176c";
 const HEX32 = "8f3a91c21b77d0ab8f3a91c25b77d0ab";
 const HEX40 = `${HEX32}4c1e09d7`;
@@ -70,7 +70,7 @@ test("on a shared server, every lock is listed and can be force-expired, and no 
     const lock = await detail(key);
     expect.soft(lock, key).toMatchObject({ verdict: "held", certainty, noExpiry: !ttl, holder: { label: holder } });
     const body = { fingerprint: lock.holder?.fingerprint, reason: "holder crashed" };
-    const { outcome, warnings = [] } = await dataOf(act(key, "force-expire", body), forceExpireAnswerSchema);
+    const { outcome, warnings = [] } = await dataOf(remove(key, "force-expire", body), forceExpireAnswerSchema);
     expect(outcome, key).toBe("expired");
     expect(
       warnings.some(({ kind }) => kind === "may_not_be_lock"),
@@ -93,6 +93,6 @@ test("a lock whose client decodes the value cannot be revoked", async () => {
   await server("a").client.set(key, "b:1;", "EX", 600);
   const body = { fingerprint: (await detail(key)).holder?.fingerprint, reason: "holder crashed" };
   const message = expect.stringContaining("no replaceable token");
-  expect(await errorOf(act(key, "revoke", body))).toMatchObject({ code: "layout_refused", message });
+  expect(await errorOf(remove(key, "revoke", body))).toMatchObject({ code: "layout_refused", message });
   expect(await server("a").client.get(key)).toBe("b:1;");
 });

@@ -38,8 +38,10 @@ export class Operator {
       this.declined.add(`${action} ${resource}`);
       return;
     }
-    const options = action === "request_release" ? { waitMs: 100 } : {};
-    const response = await this.#api.act(resource, ROUTES[action], { fingerprint, reason: "advised", ...options });
+    const body = { fingerprint, reason: "advised" };
+    const response = await (action === "request_release"
+      ? this.#api.act(resource, ROUTES[action], { ...body, waitMs: 100 })
+      : this.#api.remove(resource, ROUTES[action], body));
     if (response.ok) {
       this.performed.add(`${action} ${resource}`);
       return;

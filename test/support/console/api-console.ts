@@ -1,3 +1,4 @@
+import { confirmRemoval } from "./confirmed";
 import { mkdtempSync, readdirSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -39,6 +40,8 @@ export interface ApiConsole {
   list(query?: string): Promise<ReturnType<typeof lockListSchema.parse>>;
   acquire(resource: string, more?: object): Promise<ReturnType<typeof acquireAnswerSchema.parse>>;
   act(resource: string, verb: string, body: object): Promise<Response>;
+  /** Previews a force-expire or a revoke, and confirms it with whatever the preview asks for. */
+  remove(resource: string, verb: string, body: object): Promise<Response>;
   /** Writes on every server. @param write gets the server's number too */
   everywhere(write: (client: Redis, index: number) => Promise<unknown>): Promise<unknown>;
   /** Writes a lock past the console. @param names letters of the nodes that get it; all by default */
@@ -162,6 +165,7 @@ export function apiConsole(
         acquireAnswerSchema,
       ),
     act: (resource, verb, body) => callApi(`locks/${resourceIdOf(resource)}/${verb}`, { method: "POST", body }),
+    remove: (resource, verb, body) => confirmRemoval(`locks/${resourceIdOf(resource)}/${verb}`, body),
     everywhere: (write) => Promise.all(servers.servers.map(({ client }, index) => write(client, index))),
     async setByHand(resource, names = letters, token = TOKEN) {
       await Promise.all([...names].map((name) => server(name).client.set(resource, token, "PX", 60_000)));

@@ -29,8 +29,9 @@ export const countKeys = async (key: string): Promise<number> =>
 
 /** @returns the command that force-expires it */
 export async function setLock(key: string, value = TOKEN): Promise<string[]> {
-  await Promise.all(cli.servers.map(({ client }) => client.set(key, value, "PX", 600_000)));
-  return ["force-expire", key, "--holder", fingerprintOf(value), "--reason=- it's $dead", "--yes"];
+  const end = Date.now() + 600_000;
+  await Promise.all(cli.servers.map(({ client }) => client.set(key, value, "PXAT", end)));
+  return ["force-expire", key, "--holder", fingerprintOf(value), `--expiry=${end}`, "--reason=- it's $dead", "--yes"];
 }
 
 export async function readAudit(url: string): Promise<readonly AuditEntry[]> {

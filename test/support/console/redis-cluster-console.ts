@@ -1,3 +1,4 @@
+import { confirmRemoval } from "./confirmed";
 import { afterAll } from "vitest";
 import { z } from "zod";
 import { clusterSchema, lockDetailSchema, lockListSchema, resourceIdOf } from "@/lib/contract";
@@ -26,6 +27,8 @@ export const get = (path: string) => dataOf(callApi(path), z.looseObject({}));
 export const post = (path: string, body: object) => dataOf(callApi(path, { method: "POST", body }), z.looseObject({}));
 export const act = (resource: string, verb: string, body: object) =>
   post(`locks/${resourceIdOf(resource)}/${verb}`, body);
+export const forceExpire = (resource: string, fingerprint = FINGERPRINT) =>
+  dataOf(confirmRemoval(`locks/${resourceIdOf(resource)}/force-expire`, { ...SEEN, fingerprint }), z.looseObject({}));
 export const readStatus = () => dataOf(callApi("cluster"), clusterSchema);
 export const readLock = (resource: string) => dataOf(callApi(`locks/${resourceIdOf(resource)}`), lockDetailSchema);
 

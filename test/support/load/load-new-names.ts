@@ -61,7 +61,7 @@ export async function applyNewNames(
       const id = encodeURIComponent((await acquire("report")).name);
       await sleep(REMOVE_EVERY_MS);
       const { holder } = await console.lock(id);
-      const body = { fingerprint: holder?.fingerprint, reason: "the worker is gone" };
+      const body = { fingerprint: holder?.fingerprint, expiry: "any", reason: "the worker is gone" };
       if ((await console.send("POST", `/api/v1/locks/${id}/force-expire`, body)).status === 200) removed += 1;
     }
   };

@@ -77,8 +77,8 @@ function timeAction(running: RunningConsole, servers: readonly TestServer[], for
     return async () => {
       const { holder } = await running.get<LockDetail>(`/api/v1/${path}`);
       const body = { fingerprint: holder?.fingerprint, reason: "benchmark" };
-      await post(running, `${path}/force-expire`, { ...body, dryRun: true });
-      await post(running, `${path}/force-expire`, body);
+      const { holdId } = await post<{ holdId: string }>(running, `${path}/force-expire`, { ...body, dryRun: true });
+      await post(running, `${path}/force-expire`, { ...body, holdId });
     };
   });
 }

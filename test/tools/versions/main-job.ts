@@ -110,7 +110,8 @@ export async function acquired(
 export async function forced({ console }: Stage, resource: string): Promise<void> {
   const { holder } = await console.cluster.inventory.lookup.detail(resource);
   const body = { fingerprint: holder?.fingerprint ?? "", reason: "a test", dryRun: false };
-  const { outcome } = await forceExpire.run(inputOf({ resource }, body), console);
+  const { holdId } = await forceExpire.run(inputOf({ resource }, { ...body, dryRun: true }), console);
+  const { outcome } = await forceExpire.run(inputOf({ resource }, { ...body, holdId }), console);
   same(outcome, "expired", `the outcome for ${resource}`);
 }
 

@@ -3,7 +3,8 @@
 import * as z from "zod";
 import { AppError, describeActiveHolder } from "@/lib/contract";
 import type { ActionContext } from "../context";
-import { describeTarget } from "./report";
+import type { NodeResult } from "./answer";
+import { describeTarget, mayHaveChanged } from "./report";
 import type { RemovalRequest } from "./request";
 import type { CheckedTarget } from "./verify-target";
 
@@ -32,7 +33,7 @@ export function findActiveHolder(
   const keys = [...check.keys.values()].filter(({ node, record }) => node.hasTarget && record.kind === "shown");
   const isKept = (reason: string): boolean =>
     keys.some(({ decision }) => decision.kind === "keep" && decision.reason === reason);
-  const isWatched = isEngineToken || keys.every(({ watch }) => watch !== "none");
+  const isWatched = isHoldWatched(target);
   // A revoke lets no other holder in, and the console's own lock protects no work that it does not know of.
   const mayHarm = !request.isRevoke && !request.oldKeysOnly && !context.cluster.holdings.isOwn(fingerprint);
   const { kind, further } = describeTarget(context, target, "force-expire");
@@ -43,6 +44,23 @@ export function findActiveHolder(
   const isRenewing = detail.holder?.fingerprint === fingerprint && detail.holderState?.renewal === "renewing";
   const willBeWritten = isRenewing && !isEngineToken && !request.oldKeysOnly;
   return request.dryRun && willBeWritten ? { reason: "renewing", isWatched } : undefined;
+}
+
+function isHoldWatched({ check, isEngineToken }: CheckedTarget): boolean {
+  const keys = [...check.keys.values()].filter(({ node, record }) => node.hasTarget && record.kind === "shown");
+  return isEngineToken || keys.every(({ watch }) => watch !== "none");
+}
+
+/** The same refusal as before a change, if the nodes themselves have kept every key. @throws AppError lock_changed */
+export function refuseIfAllKept(request: RemovalRequest, target: CheckedTarget, results: readonly NodeResult[]): void {
+  const { lateReasons } = target.check;
+  if (request.dryRun || request.expiry === "any" || request.oldKeysOnly || lateReasons.has("ended")) return;
+  const isKept = ({ node, result, isKept }: NodeResult): boolean =>
+    result === "changed" &&
+    isKept === true &&
+    target.selected.some((each) => each.master.id === node && target.check.findDecision(each).kind !== "keep");
+  if (results.some(mayHaveChanged) || !results.some(isKept)) return;
+  throw refuseActiveHolder({ reason: lateReasons.has("unseen") ? "unseen" : "written", isWatched: isHoldWatched(target) });
 }
 
 export function refuseActiveHolder(activeHolder: ActiveHolder): AppError {

@@ -14,6 +14,7 @@ import {
   reasonSchema,
 } from "../input";
 import { type Done, recorded } from "../record";
+import { refuseIfAllKept } from "./active-holder";
 import { type NodeResult, removalAnswerFields, type Warning } from "./answer";
 import { changeNodes, runInTurn } from "./change-nodes";
 import { offerEmergencyCommand } from "./emergency";
@@ -162,6 +163,7 @@ async function deleteKeys(context: ActionContext, request: RemovalRequest, targe
     },
     isDryRun: dryRun,
   });
+  refuseIfAllKept(request, target, results);
   const otherPrimaries = await findOtherPrimaries(context, request, results);
   const addReason = (result: NodeResult): NodeResult => {
     const others = otherPrimaries.get(result.node);

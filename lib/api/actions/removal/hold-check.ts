@@ -24,6 +24,8 @@ export class HoldCheck {
   /** The time of the preview, or else of the request, in monotonic milliseconds. */
   readonly since: number;
   readonly keys = new Map<Master, CheckedKey>();
+  /** Why `mayStillChange` has kept keys. */
+  readonly lateReasons = new Set<string>();
   readonly #context: ActionContext;
   readonly #request: RemovalRequest;
   readonly #target: AgedTarget;
@@ -81,7 +83,9 @@ export class HoldCheck {
   /** Whether a key may still change, by all that was seen until now. @param canGuard whether its node has a `WATCH` on it */
   async mayStillChange(node: TargetNode, canGuard: boolean): Promise<boolean> {
     const key = this.keys.get(node.master);
-    return key !== undefined && decideKey({ ...key, watch: await this.#readWatch(node), canGuard }).kind !== "keep";
+    const decision = key === undefined ? KEEP : decideKey({ ...key, watch: await this.#readWatch(node), canGuard });
+    if (decision.kind === "keep") this.lateReasons.add(decision.reason);
+    return decision.kind !== "keep";
   }
 
   /** Finishing changes only a key that both the earlier force-expire and this request identify. */

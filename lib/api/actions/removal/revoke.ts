@@ -6,6 +6,7 @@ import { revokedValue } from "@/lib/masters/layouts";
 import type { ActionContext } from "../context";
 import { dryRunSchema, expirySchema, fingerprintSchema, isLockSchema, lockParamsSchema, reasonSchema } from "../input";
 import { type Done, recorded } from "../record";
+import { refuseIfAllKept } from "./active-holder";
 import { type NodeResult, removalAnswerFields, type Warning } from "./answer";
 import { changeNodes, runInTurn } from "./change-nodes";
 import { holdIdSchema } from "./hold-id";
@@ -93,6 +94,7 @@ async function swapToken(context: ActionContext, request: RemovalRequest): Promi
       master.compareAndSwap(resource, swappable, replacement, expiresAt, isUntouched),
     isDryRun: dryRun,
   });
+  refuseIfAllKept(request, target, results);
 
   const report = reportSwap(request, target, before, { results, replacement });
   if (!dryRun) await Promise.all([notifyHolder(context, target), context.cluster.inventory.refresh([resource])]);

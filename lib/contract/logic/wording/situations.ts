@@ -94,7 +94,7 @@ export function summarizeSituations(situations: readonly RemovalSituation[]): re
 
 const CONSEQUENCES: Readonly<Partial<Record<Kind, string>>> = {
   may_be_data:
-    "If one is a session, credential or cache entry, this action destroys its value permanently. If one marks work as done, that work may run again.",
+    "If one is a session, credential or cache entry, this action destroys its value. If one marks work as done, that work may run again.",
   no_quorum: "Keys on the other nodes stay, and the holders may still be working.",
   alive: "If you remove the lock of a working holder, two workers may do the same job.",
 };

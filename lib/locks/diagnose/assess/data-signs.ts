@@ -55,7 +55,7 @@ export function isDataName(resource: string, layoutId: string | undefined): bool
 }
 
 const MAY_BE_DATA =
-  "This key may not be a lock. If it is a session, credential or cache entry, this action destroys its value permanently.";
+  "This key may not be a lock. If it is a session, credential or cache entry, this action destroys its value.";
 
 /** The warning before a removal of a key that may be data; undefined for a lock. */
 export function warnOfData(facts: LockFacts): string | undefined {

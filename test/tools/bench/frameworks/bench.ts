@@ -1,5 +1,6 @@
 // What the phases of the benchmark share.
 
+import { toConfirmation } from "../../../support/console/confirmed";
 import { resourceIdOf } from "@/lib/contract";
 import { sleep } from "../support/bench";
 import type { Application } from "./application";
@@ -75,9 +76,9 @@ export async function forceExpire({ call }: Bench, key: string, confirmAfterMs =
   const { holder } = await call("GET /locks/{id}", { params });
   const body = { fingerprint: holder?.fingerprint ?? "", reason: "Its job is gone." };
   try {
-    const { expiry, holdId } = await call("POST /locks/{id}/force-expire", { params, body: { ...body, dryRun: true } });
+    const preview = await call("POST /locks/{id}/force-expire", { params, body: { ...body, dryRun: true } });
     await sleep(confirmAfterMs);
-    await call("POST /locks/{id}/force-expire", { params, body: { ...body, expiry, holdId } });
+    await call("POST /locks/{id}/force-expire", { params, body: { ...body, ...toConfirmation(preview) } });
     return "force-expire";
   } catch (error) {
     return `refused: ${(error as Error).message}`;

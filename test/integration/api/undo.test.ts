@@ -1,0 +1,118 @@
+// Keys that may be data are refused, and a console can put back what it removed.
+
+import { randomUUID } from "node:crypto";
+import { beforeEach, expect, test } from "vitest";
+import { fingerprintOf } from "@/lib/engine/redis";
+import { callApi, errorOf } from "../../support/console/api";
+import { apiConsole } from "../../support/console/api-console";
+import { confirmBulkRemoval } from "../../support/console/confirmed";
+import { settled } from "../../support/console/settled";
+
+const { act, detail, ownConsole, remove, server } = apiConsole(1);
+beforeEach(ownConsole);
+
+const SESSION = "session:alice";
+const redis = () => server("a").client;
+const readData = async (response: Promise<Response>) => (await (await response).json()).data;
+
+async function write(key: string, ttlMs: number | null = 9_000_000, value: string = randomUUID()) {
+  await (ttlMs === null ? redis().set(key, value) : redis().set(key, value, "PX", ttlMs));
+  await settled();
+  return { value, body: { fingerprint: fingerprintOf(value), reason: "looks stuck" } };
+}
+
+test.each(["force-expire", "revoke"])("a %s of a session needs the word that it is a lock", async (verb) => {
+  const { value, body } = await write(SESSION);
+  const { holdId, mayBeData } = await readData(act(SESSION, verb, { ...body, dryRun: true }));
+  expect(mayBeData).toMatchObject({ needsAdmin: false });
+  expect(await errorOf(act(SESSION, verb, { ...body, holdId, expiry: "any" }))).toMatchObject({
+    code: "layout_refused",
+    details: { doubt: "may_be_data" },
+  });
+  expect(await redis().get(SESSION)).toBe(value);
+  expect((await act(SESSION, verb, { ...body, holdId, isLock: true })).status).toBe(200);
+  expect(await redis().get(SESSION)).not.toBe(value);
+});
+
+test("another possible lock needs no such word", async () => {
+  const { body } = await write("orders:7", 60_000, "0123456789abcdef0123456789abcdef");
+  const { holdId, mayBeData } = await readData(act("orders:7", "force-expire", { ...body, dryRun: true }));
+  expect(mayBeData).toBeUndefined();
+  expect((await readData(act("orders:7", "force-expire", { ...body, holdId }))).outcome).toBe("expired");
+});
+
+test("a document that only a rule confirms is refused in bulk too", async () => {
+  await callApi("rules", { method: "POST", body: { pattern: "lock:import:*", kind: "locks" } });
+  const { body } = await write("lock:import:7", 60_000, '{"rows":12}');
+  const items = [{ resource: "lock:import:7", fingerprint: body.fingerprint, expiry: "any" }];
+  const sent = { items, statuses: "any", reason: body.reason };
+  expect((await readData(callApi("locks/bulk/force-expire", { method: "POST", body: sent }))).items).toMatchObject([
+    { error: { details: { doubt: "may_be_data" } } },
+  ]);
+  expect(await redis().exists("lock:import:7")).toBe(1);
+});
+
+test.each([
+  [["force-expire"], 9_000_000],
+  [["force-expire"], null],
+  [["revoke"], 9_000_000],
+  [["revoke", "force-expire"], 9_000_000],
+])("an undo after %j restores the first value and its TTL of %s, once", async (verbs, ttlMs) => {
+  const key = "cache:smart-lock:1:etag";
+  const { value, body } = await write(key, ttlMs);
+  const end = await redis().pexpiretime(key);
+  for (const verb of verbs) {
+    const fingerprint = fingerprintOf((await redis().get(key)) ?? "");
+    expect((await readData(remove(key, verb, { ...body, fingerprint }))).undo).toBe("available");
+  }
+  await settled();
+  expect((await detail(key)).undo).toMatchObject({ fingerprint: body.fingerprint });
+  expect((await readData(act(key, "undo", {}))).outcome).toBe("restored");
+  expect(await redis().get(key)).toBe(value);
+  expect(Math.abs((await redis().pexpiretime(key)) - end)).toBeLessThan(1000);
+  expect(await errorOf(act(key, "undo", {}))).toMatchObject({ code: "not_found" });
+
+  if (ttlMs !== null) await redis().pexpire(key, 2 * ttlMs);
+  await settled();
+  const after = await detail(key);
+  expect([after.undo, after.forceExpireUnfinished, after.revoked]).toEqual([undefined, undefined, false]);
+  expect(after.evidence.filter(({ kind }) => kind !== "no_expiry")).toEqual([]);
+});
+
+test.each([
+  ["written again", (key: string) => redis().set(key, "newer"), "newer"],
+  ["written and deleted", (key: string) => redis().multi().set(key, "newer").del(key).exec(), null],
+])("an undo leaves a key alone that was %s", async (_, change, left) => {
+  const { body } = await write(SESSION);
+  await remove(SESSION, "force-expire", body);
+  await change(SESSION);
+  expect(await errorOf(act(SESSION, "undo", {}))).toMatchObject({ code: "lock_changed" });
+  expect(await redis().get(SESSION)).toBe(left);
+});
+
+test("an undo restores no key that would have expired, and no other removal's value", async () => {
+  const { body } = await write(SESSION, 3000);
+  await redis().set("clock", 1, "PX", 3100);
+  expect((await readData(remove(SESSION, "force-expire", body))).outcome).toBe("expired");
+  expect(await errorOf(act(SESSION, "undo", { fingerprint: "00000000" }))).toMatchObject({ code: "not_found" });
+  await expect.poll(() => redis().exists("clock")).toBe(0);
+  expect((await errorOf(act(SESSION, "undo", {}))).message).toContain("would have expired");
+  expect(await redis().exists(SESSION)).toBe(0);
+});
+
+test("each key of a bulk action can be restored", async () => {
+  const keys = ["lock:mail:1", "lock:mail:2", "lock:mail:3"];
+  const written = await Promise.all(keys.map((key) => write(key)));
+  const items = keys.map((resource, index) => ({ resource, fingerprint: written[index]?.body.fingerprint }));
+  await confirmBulkRemoval("force-expire", { items, reason: "look stuck" });
+  expect(await redis().exists(keys)).toBe(0);
+  for (const { resource, fingerprint } of items) await act(resource, "undo", { fingerprint });
+  expect(await redis().mget(keys)).toEqual(written.map(({ value }) => value));
+});
+
+test("a lock in a library's own format gets no copy", async () => {
+  const key = "job-lock:default:report";
+  const { body } = await write(key, 60_000, "ADDED:2026-01-31T08:00:00.123Z@web-1");
+  expect(await readData(remove(key, "force-expire", body))).not.toHaveProperty("undo");
+  expect(await errorOf(act(key, "undo", {}))).toMatchObject({ code: "not_found" });
+});
