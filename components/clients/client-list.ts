@@ -1,4 +1,4 @@
-import { type ClientStatus, type ClientSummary, groupedBy } from "@/lib/contract";
+import type { ClientStatus, ClientSummary } from "@/lib/contract";
 
 /** In sort order. */
 export const STATUSES = ["disconnected", "unresponsive", "unknown", "responsive"] as const satisfies ClientStatus[];
@@ -54,7 +54,7 @@ export function listServices(clients: readonly ClientSummary[], column: Column, 
     (a, b) =>
       sign * COMPARATORS[column](a, b) || compare(a.name, b.name) || COMPARATORS.host(a, b) || compare(a.id, b.id),
   );
-  const services = [...groupedBy(sorted, ({ name }) => name)].map(([name, own]) => ({ name, clients: own }));
+  const services = [...Map.groupBy(sorted, ({ name }) => name)].map(([name, own]) => ({ name, clients: own }));
   if (column !== "holds" && column !== "waits") return services;
   const totalOf = (service: Service): number => sumOf(service.clients, (client) => client[column]);
   return services.sort((a, b) => sign * (totalOf(a) - totalOf(b)));

@@ -1,5 +1,5 @@
 import type { ReactNode } from "react";
-import { type CertificatePin, groupedBy, type ServerCertificate } from "@/lib/contract";
+import type { CertificatePin, ServerCertificate } from "@/lib/contract";
 import { Button } from "../ui/button";
 import { CopyButton } from "../ui/copy-button";
 
@@ -24,7 +24,7 @@ export function PinCertificates({ certificates, pins, hasSavedSecret, disabledRe
         </p>
       )
     );
-  const groups = [...groupedBy(certificates, ({ fingerprint }) => fingerprint).values()];
+  const groups = [...Map.groupBy(certificates, ({ fingerprint }) => fingerprint).values()];
   const pinAll = (): void => {
     const latest = new Map([...pins, ...certificates].map((pin) => [formatAddress(pin), pin]));
     onPin([...latest.values()].map(({ host, port, fingerprint }) => ({ host, port, fingerprint })));

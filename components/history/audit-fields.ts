@@ -1,4 +1,4 @@
-import { capitalize, escapeInvisible, formatDuration, groupedBy, type HolderClient, readableKey } from "@/lib/contract";
+import { capitalize, escapeInvisible, formatDuration, type HolderClient, readableKey } from "@/lib/contract";
 import { formatProcess } from "../clients/client-identity";
 
 /** One labelled field of an audit entry. `at` is Unix time in milliseconds. */
@@ -143,7 +143,7 @@ function formatNodeResult({
 
 /** One lock of a bulk action: `force-expired, holder ID 8f3a91c2 (a, b: key deleted; c: no reply)`. */
 function formatLock({ outcome, fingerprint, client, nodes }: Fields): string {
-  const byResult = groupedBy(Array.isArray(nodes) ? nodes.filter(isRecord) : [], formatNodeResult);
+  const byResult = Map.groupBy(Array.isArray(nodes) ? nodes.filter(isRecord) : [], formatNodeResult);
   const results = [...byResult].map(([result, on]) => `${on.map(({ node }) => node).join(", ")}: ${result}`).join("; ");
   const summary = joinParts([
     outcome !== undefined && formatValue("outcome", outcome),

@@ -1,4 +1,4 @@
-import { groupedBy, type HistoryEvent } from "@/lib/contract";
+import type { HistoryEvent } from "@/lib/contract";
 
 /** Events with one cause, newest first. An outage comes before the events of its nodes. */
 export type Entry = readonly [HistoryEvent, ...HistoryEvent[]];
@@ -46,7 +46,7 @@ function isPartOf(event: HistoryEvent, outage: Extract<HistoryEvent, { readonly 
 export function groupEvents(events: readonly HistoryEvent[]): Entry[] {
   const entries: { readonly events: [HistoryEvent, ...HistoryEvent[]]; readonly origins: Origin[] }[] = [];
   const outages = events.filter((event) => event.kind === "outage");
-  const byOutage = groupedBy(events, (event) => outages.find((outage) => isPartOf(event, outage)) ?? event);
+  const byOutage = Map.groupBy(events, (event) => outages.find((outage) => isPartOf(event, outage)) ?? event);
   for (const event of events.filter((each) => byOutage.has(each))) {
     const parts = byOutage.get(event)?.filter((each) => each !== event) ?? [];
     const origin = findOrigin(event);

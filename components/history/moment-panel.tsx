@@ -1,4 +1,4 @@
-import { describeClient, groupedBy, type HistoryMoment, resourceIdOf } from "@/lib/contract";
+import { describeClient, type HistoryMoment, resourceIdOf } from "@/lib/contract";
 import { useMoment } from "@/lib/web";
 import { EVIDENCE_WORDS } from "../locks/detail/evidence-words";
 import { getLockLook } from "../locks/verdicts";
@@ -77,7 +77,7 @@ function Moment({ moment }: { readonly moment: HistoryMoment }) {
 }
 
 function ProblemLocks({ moment: { at, problems, locks, doubleHolders } }: { readonly moment: HistoryMoment }) {
-  const groups = [...groupedBy(locks, describeKind)];
+  const groups = [...Map.groupBy(locks, describeKind)];
   if (groups.length + doubleHolders.length === 0) {
     return <p className="mt-1.5 text-mute">{problems === 0 ? "None" : "Not recorded"}</p>;
   }

@@ -16,7 +16,6 @@ import {
   UserX,
 } from "lucide-react";
 import {
-  groupedBy,
   LOCK_STATUS_TABLE,
   type LockState,
   type LockStatusKind,
@@ -158,7 +157,7 @@ export function arithmeticOf(lock: LockState, isSingleNode: boolean): string {
 
 /** For example "a, b down" and "c not read". @param down IDs of the nodes that are down */
 export function describeUnreadNodes(lock: LockState, down: readonly string[]): readonly string[] {
-  const byState = groupedBy(silentNodes(lock), (node) => (down.includes(node) ? "down" : "not read"));
+  const byState = Map.groupBy(silentNodes(lock), (node) => (down.includes(node) ? "down" : "not read"));
   return Array.from(byState, ([state, nodes]) => `${nodes.join(", ")} ${state}`);
 }
 

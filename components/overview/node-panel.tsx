@@ -7,7 +7,6 @@ import {
   type ClusterNode,
   capitalize,
   GUARD_WAIT,
-  groupedBy,
   type Issue,
   isServerEvent,
   nameNode,
@@ -115,7 +114,7 @@ function describeFault(node: ClusterNode): string {
 function Faults({ nodes, cluster }: Pick<Props, "cluster"> & { readonly nodes: readonly ClusterNode[] }): ReactNode {
   return (
     <ul aria-label="Faults" className="grid gap-1 text-[13px] text-mute">
-      {Array.from(groupedBy(nodes, describeFault), ([fault, group]) => {
+      {Array.from(Map.groupBy(nodes, describeFault), ([fault, group]) => {
         const quarantinedForMs = Math.max(
           ...group.map((node) => node.quarantinedForMs || (node.recentLoss?.quarantinedForMs ?? 0)),
         );

@@ -1,6 +1,6 @@
 import { TriangleAlert } from "lucide-react";
 import type { ReactNode } from "react";
-import { type Cluster, formatDuration, groupedBy } from "@/lib/contract";
+import { type Cluster, formatDuration } from "@/lib/contract";
 import { NodeText } from "../nodes/node-text";
 
 /** Why locks may be missing, with the next step. Unreachable nodes are an issue of their own. */
@@ -47,7 +47,7 @@ export function DiscoveryNote({ cluster }: { readonly cluster: Cluster }): React
 
 /** Nodes with the same problem share a message. For keys in another database, the first node stands for all. */
 function alikeTogether(problems: Cluster["reading"]["problems"]) {
-  const groups = groupedBy(problems, ({ kind, message }) => (kind === "other_database" ? kind : message));
+  const groups = Map.groupBy(problems, ({ kind, message }) => (kind === "other_database" ? kind : message));
   return [...groups.values()].map((alike) => ({
     nodes: alike.flatMap(({ node }) => node ?? []),
     message: alike[0].message,

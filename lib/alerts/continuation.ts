@@ -1,6 +1,5 @@
 // An issue's ID depends on its family, so it changes when families merge and with some upgrades. Receivers and silences know the alert's ID, which stays.
 
-import { groupedBy } from "@/lib/contract";
 import type { Before, IssueFacts } from "./facts";
 import { countLocks, type StoredAlert } from "./state";
 
@@ -30,7 +29,7 @@ export function continueAlerts(
     for (const { resource } of issue.locks) if (wanted.has(resource)) byLock.set(resource, issue);
   const findSuccessor = (alert: StoredAlert): IssueFacts | undefined =>
     alert.locks.flatMap(({ resource }) => byLock.get(resource) ?? []).find((issue) => mayContinue(issue, alert));
-  const byIssue = groupedBy(active, (alert) => findOwn(alert) ?? findSuccessor(alert));
+  const byIssue = Map.groupBy(active, (alert) => findOwn(alert) ?? findSuccessor(alert));
 
   return issues.flatMap((issue) => {
     const candidates = (byIssue.get(issue) ?? []).toSorted(

@@ -1,6 +1,6 @@
 // Says how the holds of a resolved lock alert ended. A key that has gone does not show that its work has stopped.
 
-import { countOf, groupedBy, type HoldRecord } from "@/lib/contract";
+import { countOf, type HoldRecord } from "@/lib/contract";
 import type { Facts } from "./facts";
 import { countLocks, type Ending, type Problem, type StoredAlert } from "./state";
 
@@ -65,7 +65,7 @@ export function describeEnding(alert: StoredAlert, facts: Facts): Ending | undef
   const locks = [...(alert.earlier?.holds ?? []), ...alert.locks];
   const ends = locks.map((lock) => findEnd(lock, facts));
   const total = Math.max(locks.length, countLocks(alert), alert.earlier?.total ?? 0);
-  const parts = [...groupedBy(ends, (end) => end)].map(
+  const parts = [...Map.groupBy(ends, (end) => end)].map(
     ([end, { length }]) => `${total === 1 ? "The hold" : countOf(length, "hold")} ${WORDS[end][length === 1 ? 0 : 1]}.`,
   );
   const unchecked = total > locks.length ? [`See History for at least ${total - locks.length} more.`] : [];

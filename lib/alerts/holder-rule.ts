@@ -4,7 +4,6 @@ import {
   type DoubleHolder,
   formatSteps,
   getLockPath,
-  groupedBy,
   isExpectedOverlap,
   isOtherPrimary,
   isPossibleOverlap,
@@ -48,7 +47,7 @@ export const twoHolders: Rule = {
         !isRetired?.(incident.first.client),
     );
     const claimed = listClaimed(facts, current);
-    const problems = [...groupedBy(current, ({ cause }) => cause.kind)].map(([kind, group]) => {
+    const problems = [...Map.groupBy(current, ({ cause }) => cause.kind)].map(([kind, group]) => {
       const joined = claimed.filter(({ incident }) => incident?.cause.kind === kind).map(({ resource }) => resource);
       return problemOf(kind, group, joined, silences);
     });

@@ -3,7 +3,6 @@ import {
   describeClient,
   formatSteps,
   getLockPath,
-  groupedBy,
   hostOf,
   type Issue,
   type LockState,
@@ -116,7 +115,7 @@ export function describeStorm(
   issues: number,
   locks: readonly Pick<AlertLock, "resource" | "family" | "connection">[],
 ): Pick<Problem, "cause" | "title" | "text" | "nextStep" | "page"> {
-  const groups = groupedBy(locks, ({ resource, family }) => family ?? maskIds(resource));
+  const groups = Map.groupBy(locks, ({ resource, family }) => family ?? maskIds(resource));
   const named = [...groups]
     .sort(([, a], [, b]) => a.length - b.length)
     .slice(0, PATTERNS_MAX)

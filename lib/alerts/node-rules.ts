@@ -5,7 +5,6 @@ import {
   describeShardOutage,
   describeUnknownRoles,
   formatDuration,
-  groupedBy,
   SEE_EXPOSED_LOCKS,
 } from "@/lib/contract";
 import { type Before, type Facts, isAnswering, type Rule } from "./facts";
@@ -93,7 +92,7 @@ function isDown(node: ClusterNode): boolean {
 function describeFaults(nodes: readonly ClusterNode[]): string {
   const faultOf = ({ faults, state, condition }: ClusterNode): string =>
     faults[0] ?? `${state === "loading" ? state : condition === "unreachable" ? "down" : condition}.`;
-  return [...groupedBy(nodes, faultOf)]
+  return [...Map.groupBy(nodes, faultOf)]
     .map(([fault, group]) => {
       const noun = group.length === 1 ? "Node" : "Nodes";
       return ` ${group.every(({ shards }) => shards) ? "Redis Cluster via" : noun} ${namesOf(group)}: ${fault}`;

@@ -1,5 +1,4 @@
 import { createHash } from "node:crypto";
-import { groupedBy } from "@/lib/contract";
 import { describeStorm } from "./lock-rules";
 import type { Problem, StoredAlert, Told } from "./state";
 
@@ -19,7 +18,7 @@ export interface Notice
 /** What a channel was told is firing, by the ID under which it knows it. A summary fires as long as one of its alerts does. */
 export function listNotices(alerts: readonly StoredAlert[], channel: string): Map<string, Notice> {
   const firing = alerts.filter(({ told }) => told[channel]?.since != null);
-  const groups = groupedBy(firing, ({ id, told }) => told[channel]?.summary?.id ?? id);
+  const groups = Map.groupBy(firing, ({ id, told }) => told[channel]?.summary?.id ?? id);
   return new Map(
     [...groups].map(([id, members]) => {
       const [first] = members;

@@ -1,7 +1,6 @@
 // What trimming has deleted, as one row of `store_values` for each cluster.
 
 import type { Transaction } from "kysely";
-import { groupedBy } from "@/lib/contract";
 import type { StoreDatabase } from "./database";
 import type { Tables } from "./tables";
 import { lockValue, readValue, writeValue } from "./values";
@@ -57,7 +56,7 @@ export function omitPattern({ what, cause, from, until }: Deletion): Deletion {
 
 /** Joins those that differ only in their period. */
 export function joinDeletions(all: readonly Deletion[]): Deletion[] {
-  const groups = groupedBy(all, ({ what, cause, pattern, isMasked }) =>
+  const groups = Map.groupBy(all, ({ what, cause, pattern, isMasked }) =>
     JSON.stringify([what, cause, pattern, isMasked]),
   );
   return [...groups.values()].map((group) => ({

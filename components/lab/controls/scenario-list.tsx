@@ -1,6 +1,6 @@
 import clsx from "clsx";
 import { useId } from "react";
-import { groupedBy, type LabScenario, type LabScenarioId } from "@/lib/contract";
+import type { LabScenario, LabScenarioId } from "@/lib/contract";
 import { Options, SelectField } from "../../ui/field";
 import { useIsNarrow } from "../../ui/use-media";
 import { useChoice, useChooseScenario } from "./use-choice";
@@ -28,7 +28,7 @@ export function ScenarioList({ scenarios }: { readonly scenarios: readonly LabSc
   const [{ scenario: chosen }] = useChoice();
   const choose = useChooseScenario();
   const name = useId();
-  const groups = [...groupedBy(scenarios, ({ id }) => GROUPS[id])];
+  const groups = [...Map.groupBy(scenarios, ({ id }) => GROUPS[id])];
   // On a phone, the list of radio buttons would fill the screen.
   if (useIsNarrow()) {
     const chooseById = (value: string) => {

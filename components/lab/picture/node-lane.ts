@@ -1,4 +1,4 @@
-import { groupedBy, type LabEvent } from "@/lib/contract";
+import type { LabEvent } from "@/lib/contract";
 import type { Stretch } from "./lanes";
 
 type NodeEvent = Extract<LabEvent, { readonly kind: "node" }>;
@@ -56,7 +56,7 @@ export interface Present {
 /** The tokens that the nodes had, without regard to what clients believe. */
 export function presentTokens(lanes: readonly Pick<NodeLane, "keys">[]): readonly Present[] {
   const allKeys = lanes.flatMap(({ keys }) => keys);
-  const tokens = groupedBy(allKeys, tokenName);
+  const tokens = Map.groupBy(allKeys, tokenName);
   return [...tokens.values()].flatMap((keys) => {
     const [first] = keys;
     const times = [...new Set(keys.flatMap(({ fromMs, untilMs }) => [fromMs, untilMs]))].sort((a, b) => a - b);

@@ -1,5 +1,4 @@
 import type { ReactNode } from "react";
-import { groupedBy } from "@/lib/contract";
 import {
   ageOf,
   extendLock,
@@ -122,7 +121,7 @@ function HeldClock({ held, state }: { readonly held: HeldLock; readonly state: H
 
 function Lost({ why, votes }: Extract<HeldState, { readonly kind: "lost" }>): ReactNode {
   const groups = Array.from(
-    groupedBy(votes, ({ vote }) => VOTE_WORDS[vote] ?? vote),
+    Map.groupBy(votes, ({ vote }) => VOTE_WORDS[vote] ?? vote),
     ([word, own]) => `${own.map(({ node }) => node).join(", ")}: ${word}`,
   );
   return (

@@ -1,5 +1,5 @@
 import type { ReactNode } from "react";
-import { groupedBy, joinWithAnd, labelNodeResult, listStatements, nameServer } from "@/lib/contract";
+import { joinWithAnd, labelNodeResult, listStatements, nameServer } from "@/lib/contract";
 import type { BulkReport } from "@/lib/web";
 import { NodeText } from "../../nodes/node-text";
 import { TimeLeft } from "../../ui/time-left";
@@ -51,7 +51,7 @@ export function NodeResults({ report }: { readonly report: BulkReport }): ReactN
   const showsTtl = (dryRun || kind === "revoked") && !(kind === "deleted" && statements.includes("alive"));
   const isDelayed = dryRun && applied.length > 0 && freeFromMs !== 0 && !isOldKey && !statements.includes("no_quorum");
   const others = nodes.filter((each) => !applied.includes(each) || each.reason !== null);
-  const alike = groupedBy(others, (each) => `${labelNodeResult(each, dryRun)} ${each.reason}`);
+  const alike = Map.groupBy(others, (each) => `${labelNodeResult(each, dryRun)} ${each.reason}`);
   return (
     <ul aria-label={`${dryRun ? "Preview" : "Result"} per node`} className="wrap-anywhere grid gap-1">
       {applied.length > 0 && (

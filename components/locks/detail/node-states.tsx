@@ -1,5 +1,5 @@
 import type { ReactNode } from "react";
-import { groupedBy, type LockDetail, nameServer, nameServers, type Reading, redisCliCommand } from "@/lib/contract";
+import { type LockDetail, nameServer, nameServers, type Reading, redisCliCommand } from "@/lib/contract";
 import { type Timed, useCluster, useForbiddenReason } from "@/lib/web";
 import { Downtime } from "../../nodes/downtime";
 import { shortenFault } from "../../nodes/node-faults";
@@ -88,7 +88,7 @@ function Obstacles({ lock: { obstacles, nodes, takenAt } }: Props): ReactNode {
   const isPlain = ({ node, freeInMs }: (typeof obstacles)[number]): boolean =>
     nodes.some((each) => each.node === node && each.reading === "token" && (freeInMs ?? 0) <= (each.remainingMs ?? 0));
   const refusing = obstacles.filter((each) => each.canAcquire === false && !isPlain(each));
-  return [...groupedBy(refusing, ({ reason }) => reason)].map(([reason, group]) => {
+  return [...Map.groupBy(refusing, ({ reason }) => reason)].map(([reason, group]) => {
     // If only the key is in the way, its bar already shows the time.
     const waits = group.flatMap(({ node, freeInMs }) => {
       const ttlMs = nodes.find((reading) => reading.node === node)?.remainingMs ?? 0;

@@ -1,7 +1,7 @@
 import clsx from "clsx";
 import { X } from "lucide-react";
 import { type ReactNode, useState } from "react";
-import { describeNewPrimaries, escapeInvisible, groupedBy, type HoldList, LOCK_STATUS_LABELS } from "@/lib/contract";
+import { describeNewPrimaries, escapeInvisible, type HoldList, LOCK_STATUS_LABELS } from "@/lib/contract";
 import { useZone } from "@/lib/web";
 import { EVENT_LOOKS } from "../../history/event-looks";
 import { Bar, Lane, OVER_ALL_LANES } from "../../history/lane";
@@ -182,7 +182,7 @@ function listLegend<Look extends { readonly word: string }>(
   looks: readonly Look[],
   getMark: (look: Look) => unknown,
 ): Look[] {
-  return [...groupedBy(looks, getMark).values()].flatMap((alike) => {
+  return [...Map.groupBy(looks, getMark).values()].flatMap((alike) => {
     const word = [...new Set(alike.map((look) => look.word))].join(" / ");
     return alike.slice(0, 1).map((look) => ({ ...look, word }));
   });

@@ -2,7 +2,6 @@ import { type ReactNode, useState } from "react";
 import {
   atLeast,
   getLockPath,
-  groupedBy,
   type HolderSearch,
   isLengthLowerBound,
   type ListFilter,
@@ -66,7 +65,7 @@ export function RecordedHolds({ found }: { readonly found: HolderSearch }): Reac
     .map(({ from, until }) => formatRange(from, until, zone, readAt).join(" to "));
   return (
     <>
-      <Paged items={[...groupedBy(holds, ({ resource }) => resource).values()]} what="locks">
+      <Paged items={[...Map.groupBy(holds, ({ resource }) => resource).values()]} what="locks">
         {(locks) => (
           <ul aria-label="Recorded holds" className="wrap-anywhere grid gap-2 empty:hidden">
             {locks.map(([{ id, resource, startedAt }, ...earlier], index) => (

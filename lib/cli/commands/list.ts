@@ -3,7 +3,6 @@ import {
   describeRenewing,
   type ExactKey,
   formatAssumedStatus,
-  groupedBy,
   isAssumedHeld,
   isInvalidFilter,
   type LockList,
@@ -109,7 +108,7 @@ function printLocks({ locks, total }: LockList, session: Session, output: Output
   if (confirmed.length > 0 && possible.length > 0) output.print("");
   printGroup("POSSIBLE LOCK", possible, session, output);
   const assumed = locks.filter(isAssumedHeld);
-  for (const same of groupedBy(assumed, ({ owners }) => owners === undefined).values())
+  for (const same of Map.groupBy(assumed, ({ owners }) => owners === undefined).values())
     output.note(`(assumed): ${describeAssumedHeld(same)}`);
   if (isIncomplete && total === 0) return; // "0 locks" would read as an all-clear.
   const count = `${locks.length === total ? total : `${locks.length} of ${total}`} ${total === 1 ? "lock" : "locks"}`;

@@ -11,7 +11,6 @@ import {
   describeOmissions,
   describeRefusals,
   describeSkipped,
-  groupedBy,
   LOCK_STATUS_LABELS,
   LOCK_STATUSES,
   type LockStatusKind,
@@ -309,7 +308,7 @@ function printCautions(answers: readonly NonNullable<Result["answer"]>[], output
     ...listUnstatedWarnings(answer).map(({ text }) => `Warning: ${text}`),
     ...(answer.situation === undefined && answer.check != null ? [answer.check] : []),
   ]);
-  for (const [text, { length }] of groupedBy(texts, (text) => text))
+  for (const [text, { length }] of Map.groupBy(texts, (text) => text))
     output.note(`${plain(text)} (${countOf(length, "hold")})`);
 }
 

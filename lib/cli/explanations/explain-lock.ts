@@ -1,14 +1,6 @@
 // The answer of `why` about one lock, for scripts and for people.
 
-import {
-  countOf,
-  groupedBy,
-  type HoldList,
-  hasEvidence,
-  isAssumedHeld,
-  type KeyValue,
-  type LockDetail,
-} from "@/lib/contract";
+import { countOf, type HoldList, hasEvidence, isAssumedHeld, type KeyValue, type LockDetail } from "@/lib/contract";
 import type { Arguments } from "../command";
 import { describeClients, describeConnections, describeHolderProcess } from "../output/client-text";
 import { describeFacts } from "../output/fact-rows";
@@ -217,7 +209,7 @@ function describeAvailability(
 ): string[] {
   const summary = scope === null ? nextChance.text : `For this exact name in ${scope.place}: ${nextChance.text}`;
   if (obstacles.every(({ canAcquire, reason }) => canAcquire === true || reason === nextChance.text)) return [summary];
-  const answers = groupedBy(
+  const answers = Map.groupBy(
     obstacles,
     ({ canAcquire, reason }) => `${canAcquire === null ? "unknown" : canAcquire ? "yes" : "no"}. ${reason}`,
   );

@@ -1,7 +1,7 @@
 // The commands that open a key which a search found in another database.
 
 import { getCliProgram } from "@/lib/config";
-import { type FoundKey, formatDirectCommand, groupedBy, lockWord } from "@/lib/contract";
+import { type FoundKey, formatDirectCommand, lockWord } from "@/lib/contract";
 import { plain } from "../output/text";
 import type { Session } from "../session";
 import { formatCommandForNodes } from "../sessions/next-command";
@@ -11,7 +11,7 @@ const COMMANDS_PER_DATABASE_MAX = 3;
 /** For each other database, a heading and a `why` command for each of its closest matches. */
 export function offerOtherDatabases(keys: readonly FoundKey[], session: Session): string[] {
   const offers = keys.flatMap((key) => offerKey(key, session) ?? []);
-  return [...groupedBy(offers, ({ heading }) => heading)]
+  return [...Map.groupBy(offers, ({ heading }) => heading)]
     .flatMap(([heading, group]) => [
       heading,
       ...group.slice(0, COMMANDS_PER_DATABASE_MAX).map(({ command }) => `  ${command}`),

@@ -1,6 +1,5 @@
 import { randomUUID } from "node:crypto";
 import { type RawBuilder, type SqlBool, sql } from "kysely";
-import { groupedBy } from "@/lib/contract";
 import { addEntries, type Store } from "@/lib/database";
 import { deleteAndRecord } from "../recording/delete-rows";
 
@@ -27,7 +26,7 @@ export async function deleteOldestActions(store: Store, now: number): Promise<nu
       .orderBy("seq")
       .limit(Math.min(left, AT_ONCE))
       .execute();
-    for (const [cluster, rows] of groupedBy(oldest, (row) => row.cluster)) {
+    for (const [cluster, rows] of Map.groupBy(oldest, (row) => row.cluster)) {
       const numbers = rows.map(({ seq }) => seq);
       deleted += await deleteActions(store.forCluster(cluster), numbers, now);
     }

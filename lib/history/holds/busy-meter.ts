@@ -1,11 +1,4 @@
-import {
-  append,
-  areRecordsOfSameHold,
-  groupedBy,
-  type HoldChanges,
-  type HoldList,
-  type HoldRecord,
-} from "@/lib/contract";
+import { append, areRecordsOfSameHold, type HoldChanges, type HoldList, type HoldRecord } from "@/lib/contract";
 import { END_DELAY_MS, findBusyShare, findReportedMs, isSaturated, type Usage } from "./busy-locks";
 
 const MINUTE_MS = 60_000;
@@ -188,7 +181,7 @@ export class BusyMeter {
 
 /** Leaves out the least used of many locks: following thousands of names a second would cost more than all other statistics. */
 function selectBusiest(inferred: HoldChanges["inferred"]): HoldChanges["inferred"] {
-  return [...groupedBy(inferred, ({ pattern }) => pattern).values()].flatMap((holds) => {
+  return [...Map.groupBy(inferred, ({ pattern }) => pattern).values()].flatMap((holds) => {
     const times = new Map<string, number>();
     for (const { resource, heldMs } of holds) times.set(resource, (times.get(resource) ?? 0) + (heldMs ?? 1));
     // A lock that was held for 500 ms in this call (about a second) is always kept, so no saturated one is missed.

@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import { FAMILY_MINUTES, type FamilyOf, type FamilySummary, groupedBy } from "@/lib/contract";
+import { FAMILY_MINUTES, type FamilyOf, type FamilySummary } from "@/lib/contract";
 import { isDatabaseFailure, type Store } from "@/lib/database";
 import { type Figures, findHoldMs, sumFigures } from "./figures";
 import { readSteps, type Slice, STEPS_MS } from "./stats-rows";
@@ -136,7 +136,7 @@ export class FamilyTrends {
 
   #summarize(minutes: readonly Slice[], day: readonly Slice[], now: number): Trends {
     const group = (steps: readonly Slice[]) =>
-      groupedBy(
+      Map.groupBy(
         steps.flatMap(({ at, figures }) => Array.from(figures, ([pattern, each]) => ({ at, pattern, figures: each }))),
         ({ pattern }) => this.#familyOf(pattern),
       );

@@ -3,7 +3,7 @@
 import { hash } from "node:crypto";
 import { sql, type Transaction } from "kysely";
 import * as z from "zod";
-import { areRecordsOfSameHold, createHold, groupedBy, type HoldRecord, shiftHold } from "@/lib/contract";
+import { areRecordsOfSameHold, createHold, type HoldRecord, shiftHold } from "@/lib/contract";
 import { addRows, lockValue, type Store, type Tables } from "@/lib/database";
 
 /** Two consoles date the start of one hold within this time, unless one of them found it later. */
@@ -82,11 +82,11 @@ export async function writeHolds(
   rows: readonly HoldRow[],
 ): Promise<void> {
   // A hold must be compared with those of its lock that were written before it, so a query reads each lock only once.
-  let locks = [...groupedBy(rows, (row) => row.resource_hash).values()];
+  let locks = [...Map.groupBy(rows, (row) => row.resource_hash).values()];
   for (let round = 0; locks.length > 0; round += 1) {
     for (let from = 0; from < locks.length; from += LOCKS_PER_QUERY) {
       const next = locks.slice(from, from + LOCKS_PER_QUERY).flatMap((ofLock) => ofLock[round] ?? []);
-      const near = groupedBy(await readNear(transaction, cluster, next), (row) => row.resource_hash);
+      const near = Map.groupBy(await readNear(transaction, cluster, next), (row) => row.resource_hash);
       const writes = next.flatMap((row) => planWrite(row, near.get(row.resource_hash) ?? []) ?? []);
       await applyWrites(transaction, cluster, writes);
     }

@@ -2,7 +2,6 @@ import {
   EVERY_KEY,
   type FamilyOf,
   formatDuration,
-  groupedBy,
   type KeyFilter,
   lockIdsOf,
   maskIds,
@@ -73,7 +72,7 @@ export async function readStats(
   const entries = steps.flatMap(({ at, figures }) =>
     [...selectVisibleFigures(figures, maySee)].map(([pattern, each]) => ({ at, pattern, figures: each })),
   );
-  const ranked = [...groupedBy(entries, ({ pattern }) => families.get(pattern) ?? pattern)]
+  const ranked = [...Map.groupBy(entries, ({ pattern }) => families.get(pattern) ?? pattern)]
     .map(([pattern, own]) => ({ own, stats: summarize(pattern, own, steps, now, only !== undefined) }))
     .sort(
       ({ stats: a }, { stats: b }) =>
@@ -122,7 +121,7 @@ function summarize(
   isDetailed: boolean,
 ): PatternStats {
   const sum = sumFigures(entries.map(({ figures }) => figures));
-  const byStep = groupedBy(entries, ({ at }) => at);
+  const byStep = Map.groupBy(entries, ({ at }) => at);
   const toExamples = (examples: Figures["longest"]) =>
     examples.map(([resource, startedAt, heldMs]) => ({ ...lockIdsOf(resource), resource, startedAt, heldMs }));
   const steps = [...byStep].map(([at, own]) => {

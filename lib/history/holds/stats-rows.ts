@@ -1,7 +1,7 @@
 // The table `hold_stats`: the figures of each pattern, in steps of several lengths, so that a week is read as quickly as an hour.
 
 import type { Transaction } from "kysely";
-import { type FamilyOf, groupedBy } from "@/lib/contract";
+import type { FamilyOf } from "@/lib/contract";
 import { addRows, type Store, type Tables } from "@/lib/database";
 import type { Range } from "../past/timelines";
 import { selectStoredLocks, sumBusyLocks } from "./busy-locks";
@@ -52,7 +52,7 @@ export async function writeSlices(
   slices: readonly Slice[],
 ): Promise<void> {
   for (const step of STEPS_MS) {
-    for (const [at, parts] of groupedBy(slices, (slice) => Math.floor(slice.at / step) * step)) {
+    for (const [at, parts] of Map.groupBy(slices, (slice) => Math.floor(slice.at / step) * step)) {
       const sum = parts.reduce(addSlice, createSlice(at));
       const stored = await transaction
         .deleteFrom("hold_stats")
@@ -103,7 +103,7 @@ export async function readSteps(
     const merged = stored.map(({ pattern }) => pattern).filter((pattern) => only.familyOf(pattern) === only.family);
     query = query.where("pattern", "in", [COVERAGE, only.family, ...merged.slice(0, MERGED_PATTERNS_MAX)]);
   }
-  return [...groupedBy(await query.execute(), ({ at }) => at)].map(([at, rows]) => decodeStep(at, rows));
+  return [...Map.groupBy(await query.execute(), ({ at }) => at)].map(([at, rows]) => decodeStep(at, rows));
 }
 
 function decodeStep(at: number, rows: readonly { readonly pattern: string; readonly figures: string }[]): Slice {

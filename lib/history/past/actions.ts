@@ -1,5 +1,5 @@
 import { type ExpressionBuilder, type SqlBool, sql } from "kysely";
-import { EVERY_KEY, groupedBy, HIDDEN_TARGET, type HistoryEvent, namesHiddenKey } from "@/lib/contract";
+import { EVERY_KEY, HIDDEN_TARGET, type HistoryEvent, namesHiddenKey } from "@/lib/contract";
 import type { Store, Tables } from "@/lib/database";
 import { type ActionFilter, matchesActionFilter } from "../audit/action-filter";
 import { DESCRIBED_ACTIONS, describeSubject } from "./action-subject";
@@ -131,7 +131,7 @@ export async function readFreedLocks(
   );
   const done = [...single, ...items].filter(({ outcome }) => isFreed(outcome)).toSorted((a, b) => a.at - b.at);
   const lastByTarget = new Map(done.map((row) => [row.target, row]));
-  const groups = groupedBy(done, ({ action, person, reason, isFinish }) =>
+  const groups = Map.groupBy(done, ({ action, person, reason, isFinish }) =>
     JSON.stringify([action, person, reason, isFinish]),
   );
   return [...groups.values()]

@@ -1,4 +1,3 @@
-import { groupedBy } from "@/lib/contract";
 import type { Tables } from "@/lib/database";
 import { consoleOfRun } from "../recording/history-rows";
 
@@ -53,7 +52,7 @@ export function mergeTimelines<Value>(
       // An entry from before the run may be about a node that has left the configuration since.
       return at >= since && at < until && last !== undefined && last.at >= since ? [last] : [];
     });
-    const byConsole = groupedBy(current, ({ console }) => consoleOfRun(console));
+    const byConsole = Map.groupBy(current, ({ console }) => consoleOfRun(console));
     const values = [...byConsole.values()].map((entries) => worst(entries.map(({ value }) => value)));
     const value = values.length === 0 ? null : best(values);
     if (found.length === 0 || found.at(-1)?.value !== value) found.push({ at, value });

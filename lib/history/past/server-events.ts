@@ -1,6 +1,5 @@
 import {
   codedIdOf,
-  groupedBy,
   joinGaps,
   joinPrimaries,
   type KeyFilter,
@@ -50,7 +49,7 @@ function isAlike(a: ServerEvent, b: ServerEvent): boolean {
 function mergeReports(reports: readonly Report<ServerEvent>[]): ServerEvent {
   const events = reports.map(({ event }) => event);
   const holds = new Map(events.flatMap((event) => event.holds).map((hold) => [`${hold.fingerprint} ${hold.id}`, hold]));
-  const lostByConsole = [...groupedBy(reports, ({ console }) => console).values()].map((own) =>
+  const lostByConsole = [...Map.groupBy(reports, ({ console }) => console).values()].map((own) =>
     own.reduce((sum, { event }) => sum + event.lost, 0),
   );
   return {

@@ -1,4 +1,4 @@
-import { type FamilyOf, groupedBy, type HistoryEvent, type KeyFilter } from "@/lib/contract";
+import type { FamilyOf, HistoryEvent, KeyFilter } from "@/lib/contract";
 import type { Store } from "@/lib/database";
 import { decodeProblem, type RecordedState } from "../problem-rows";
 import type { Run } from "./merge-timelines";
@@ -88,7 +88,7 @@ export async function readStuckLocks(
  */
 function mergeRowsOfHolds(holds: readonly Hold[], runs: readonly Run[]): readonly Hold[] {
   const isWatched = (from: number, to: number) => runs.some(({ since, until }) => since < to && until > from);
-  const byLock = groupedBy(holds, (hold) => JSON.stringify([hold.resource, hold.fingerprint, findAbsence(hold)]));
+  const byLock = Map.groupBy(holds, (hold) => JSON.stringify([hold.resource, hold.fingerprint, findAbsence(hold)]));
   const found = [...byLock.values()].flatMap((rows) => {
     const whole: Hold[] = [];
     for (const row of rows) {

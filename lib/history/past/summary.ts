@@ -5,7 +5,6 @@ import {
   type DoubleHolder,
   describeNewPrimaries,
   formatDuration,
-  groupedBy,
   isExpectedOverlap,
   isPossibleOverlap,
   readableKey,
@@ -113,7 +112,7 @@ function outageSentences(outages: readonly Outage[], words: TimeFormatter, { to 
 
 /** One sentence for each kind. @param events newest first */
 function serverSentences(events: readonly ServerEvent[], words: TimeFormatter): readonly string[] {
-  return [...groupedBy(events, ({ kind }) => kind)].map(([kind, own]) => {
+  return [...Map.groupBy(events, ({ kind }) => kind)].map(([kind, own]) => {
     const [[one, several], [last]] = [SERVER_EVENT_NOUNS[kind], own];
     const nodes = [...new Set(own.flatMap((event) => event.nodes))];
     const primaries = own.length === 1 ? last.primaries : undefined;
@@ -227,7 +226,7 @@ function holderSentences(
   note = "",
 ): readonly string[] {
   if (incidents.length === 0) return [];
-  const names = [...groupedBy(incidents, ({ lock }) => lock.resource)].map(([resource, own]) => {
+  const names = [...Map.groupBy(incidents, ({ lock }) => lock.resource)].map(([resource, own]) => {
     const last = words.time(Math.max(...own.map(({ at }) => at)));
     return `${shortenName(resource)} ${own.length === 1 ? `at ${last}` : `(last at ${last})`}`;
   });

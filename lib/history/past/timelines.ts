@@ -1,4 +1,4 @@
-import { groupedBy, type History } from "@/lib/contract";
+import type { History } from "@/lib/contract";
 import type { Store } from "@/lib/database";
 import { consoleOfRun } from "../recording/history-rows";
 import { BUCKET_MS } from "../recording/measurements";
@@ -117,7 +117,7 @@ async function nodesIn(store: Store, runs: readonly Run[], range: Range): Promis
     .where("state.at", "<=", range.to)
     .orderBy("state.at")
     .execute();
-  const byNode = groupedBy([...before, ...within], ({ node }) => node);
+  const byNode = Map.groupBy([...before, ...within], ({ node }) => node);
   return [...byNode]
     .toSorted(([a], [b]) => (a < b ? -1 : 1))
     .flatMap(([node, seen]) => statesOf(node, seen, runs, range));
@@ -156,7 +156,7 @@ function downsample<Value extends string>(
 ): readonly TimelinePoint<Value>[] {
   if (changes.length <= CHANGES_MAX) return changes;
   const stepMs = (2 * (to - from)) / CHANGES_MAX;
-  const steps = groupedBy(changes, ({ at }) => Math.floor((at - from) / stepMs));
+  const steps = Map.groupBy(changes, ({ at }) => Math.floor((at - from) / stepMs));
   return [...steps.values()].flatMap((inStep) => {
     const values = inStep.flatMap(({ value }) => value ?? []);
     const first = inStep.slice(0, 1).map(({ at }) => ({ at, value: values.length === 0 ? null : worst(values) }));

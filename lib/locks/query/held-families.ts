@@ -1,4 +1,4 @@
-import { FAMILY_LOCKS_MAX, type FamilySummary, groupedBy, LOCK_STATUSES, PURPOSES, rankSeverity } from "@/lib/contract";
+import { FAMILY_LOCKS_MAX, type FamilySummary, LOCK_STATUSES, PURPOSES, rankSeverity } from "@/lib/contract";
 import { RecentMap } from "../common/recent-map";
 import type { LockStore } from "../diagnose/lock-store";
 import { mayBeHeld } from "../diagnose/rows/held-before-outage";
@@ -40,10 +40,10 @@ export class HeldFamilies {
     this.#store.freeLocks.assessAll(nodes, context);
     const confirmed = rows.groups.list().filter(({ first }) => first.confirmedBy !== null);
     const byFamily = new Map<string, RowGroup[]>(
-      groupedBy(confirmed, ({ first }) => holds.families.find(first.family)),
+      Map.groupBy(confirmed, ({ first }) => holds.families.find(first.family)),
     );
     const before = [...(this.#store.heldBeforeOutage.byFamily ?? [])];
-    const heldBefore = groupedBy(before, ([family]) => holds.families.find(family));
+    const heldBefore = Map.groupBy(before, ([family]) => holds.families.find(family));
     for (const [family] of [...this.#traits.entries(), ...heldBefore])
       if (!byFamily.has(family) && holds.families.find(family) === family) byFamily.set(family, []);
     return Array.from(byFamily, ([family, groups]) => {

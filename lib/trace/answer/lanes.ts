@@ -1,6 +1,6 @@
 // Turns the join into a timeline with one lane for each client.
 
-import { groupedBy, type TraceMark, type TraceTimeline } from "@/lib/contract";
+import type { TraceMark, TraceTimeline } from "@/lib/contract";
 import { quorumOf } from "@/lib/engine/core";
 import type { TraceFacts } from "../find/finding";
 import { nameOwner } from "../find/tests/each-client";
@@ -26,10 +26,10 @@ export function toTimeline(facts: TraceFacts, toUnixTime: (at: number) => number
     Math.min(MARKS_MAX - 1, Math.floor((MARKS_MAX * (clip(at) - from)) / (until - from || 1)));
   const visible = listMarks(facts).filter((mark) => mark.until >= join.from && mark.from <= join.until);
   const lanes = Array.from(
-    groupedBy(visible, ({ label }) => label),
+    Map.groupBy(visible, ({ label }) => label),
     ([label, own]) => ({
       label,
-      marks: Array.from(groupedBy(own, (mark) => `${mark.kind} ${findSlot(mark.from)}`).values(), (alike) => ({
+      marks: Array.from(Map.groupBy(own, (mark) => `${mark.kind} ${findSlot(mark.from)}`).values(), (alike) => ({
         kind: alike[0].kind,
         from: clip(alike[0].from),
         until: clip(alike.reduce((last, mark) => Math.max(last, mark.until), join.from)),
@@ -69,7 +69,7 @@ function listMarks(facts: TraceFacts): Mark[] {
 
 /** The time from which too few nodes had the hold's key. */
 function findEndOfKeys({ keys }: JoinedHold, { nodes }: Join): number {
-  const byNode = groupedBy(keys, ({ node }) => node);
+  const byNode = Map.groupBy(keys, ({ node }) => node);
   const ends = Array.from(byNode.values(), (own) => Math.max(...own.map(({ until }) => until))).sort((a, b) => b - a);
   const quorum = quorumOf(nodes.length);
   return ends[(ends.length >= quorum ? quorum : quorumOf(ends.length || 1)) - 1] ?? Number.NEGATIVE_INFINITY;

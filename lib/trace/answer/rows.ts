@@ -1,6 +1,6 @@
 // Turns one client's rounds into the rows of the table.
 
-import { countOf, groupedBy, type JoinedRow, type JoinedTrace, joinWithAnd, type TraceCommand } from "@/lib/contract";
+import { countOf, type JoinedRow, type JoinedTrace, joinWithAnd, type TraceCommand } from "@/lib/contract";
 import { distinct, listNames, type TraceFacts } from "../find/finding";
 import { nameOwner } from "../find/tests/each-client";
 import type { Join, JoinedClient } from "../join/join";
@@ -39,7 +39,7 @@ export function listClients(setup: RowSetup): JoinedTrace["clients"] {
 function listRows(client: JoinedClient, victims: ReadonlyMap<JudgedRound, JoinedHold>, setup: RowSetup): JoinedRow[] {
   const { join } = setup.facts;
   const rank = (label: string): number => (KINDS.includes(label) ? KINDS.indexOf(label) : KINDS.length);
-  const byLabel = groupedBy(client.rounds, ({ kind, commands }) =>
+  const byLabel = Map.groupBy(client.rounds, ({ kind, commands }) =>
     kind === "write" ? ([...commands.values()][0]?.name ?? kind) : kind,
   );
   return [...byLabel]
@@ -126,7 +126,7 @@ function listGroups(client: JoinedClient, rounds: readonly JudgedRound[], setup:
       if (command === undefined) return isTracedThroughout ? "none" : "untraced";
       return command.isDone ? "done" : "no_effect";
     });
-  const groups = [...groupedBy(rounds, (round) => `${listStates(round)} ${round.outcome}`).values()];
+  const groups = [...Map.groupBy(rounds, (round) => `${listStates(round)} ${round.outcome}`).values()];
   return groups
     .toSorted((a, b) => b.length - a.length)
     .slice(0, GROUPS_MAX)

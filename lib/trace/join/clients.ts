@@ -1,7 +1,6 @@
 // Finds the clients of a trace. A client is a host and a connection name. A token also joins the connections that sent
 // it, even from several hosts, unless they have different names.
 
-import { groupedBy } from "@/lib/contract";
 import { toHost } from "../effect";
 import type { JudgedRound } from "./outcomes";
 import { compareSenders, findFirst } from "./senders";
@@ -45,7 +44,7 @@ export function groupByClient(
     return address.startsWith("unix:") ? `token ${token}` : `connection ${node} ${address}`;
   };
   const linked = new Set<string>();
-  for (const [token, own] of groupedBy(commands, ({ token }) => token)) {
+  for (const [token, own] of Map.groupBy(commands, ({ token }) => token)) {
     const engineId = findEngineClient(token)?.id;
     if (engineId !== undefined) unite(`engine ${engineId}`, `token ${token}`);
     const name = own.find(({ connectionName }) => connectionName !== null)?.connectionName ?? null;
@@ -72,14 +71,14 @@ export function findClients(
       findFirst(findFirst(round).isTokenless && compareSenders(round, sender) !== "other" ? sender : round),
     );
   };
-  const groups = Array.from(groupedBy(rounds, findGroup).values(), (own) => {
+  const groups = Array.from(Map.groupBy(rounds, findGroup).values(), (own) => {
     const first = findFirst(own[0]);
     let name = findEngineClient(first.token)?.name ?? null;
     for (const { commands } of own) for (const { connectionName } of commands.values()) name ??= connectionName;
     return { name, host: toHost(first.address), rounds: own as JudgedRound[] };
   });
 
-  const merged = [...groupedBy(groups, ({ name, host }) => `${host} ${name}`).values()].flatMap((alike) => {
+  const merged = [...Map.groupBy(groups, ({ name, host }) => `${host} ${name}`).values()].flatMap((alike) => {
     const isOneByOne = alike.every(
       ({ rounds: own }, index) =>
         new Set(own.map(({ token }) => token)).size === 1 &&
@@ -90,7 +89,7 @@ export function findClients(
       return alike;
     return { ...first, rounds: alike.flatMap((each) => each.rounds).sort((a, b) => a.at - b.at) };
   });
-  return [...groupedBy(merged, ({ name, host }) => name ?? host)]
+  return [...Map.groupBy(merged, ({ name, host }) => name ?? host)]
     .flatMap(([label, alike]) =>
       alike.map(({ host, rounds: own }, index) => ({
         label: alike.length > 1 ? `${label} #${index + 1}` : label,

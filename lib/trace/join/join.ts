@@ -6,7 +6,6 @@
 // - `outcomes.ts` decides which attempts had a quorum, and `open-holds.ts` whose a command without a token is.
 // - `overlaps.ts` compares the holds.
 
-import { groupedBy } from "@/lib/contract";
 import type { OtherLock } from "../effect";
 import { type FindEngineClient, findClients, groupByClient } from "./clients";
 import { type JoinedHold, type JudgedRound, judgeRounds } from "./outcomes";
@@ -97,7 +96,7 @@ export function joinAttempts(input: JoinInput): Join {
   const traced = omitEarlierRounds(covered, from);
   const findId = groupByClient(traced, findEngineClient);
   const asked = new Map(
-    Array.from(groupedBy(traced, findId), ([id, own]) => [id, new Set(own.map(({ node }) => node)).size]),
+    Array.from(Map.groupBy(traced, findId), ([id, own]) => [id, new Set(own.map(({ node }) => node)).size]),
   );
   const askedCounts = new Map(traced.toReversed().map((command) => [command.token, asked.get(findId(command))]));
   const countAsked = (token: string): number => askedCounts.get(token) ?? nodes.length;
@@ -127,7 +126,7 @@ export function joinAttempts(input: JoinInput): Join {
   });
   const owners = new Map<string, JoinedClient | undefined>();
   const lastUses = new Map<string, { at: number; gapMs: number }>();
-  for (const [token, own] of groupedBy(rounds, ({ token }) => token)) {
+  for (const [token, own] of Map.groupBy(rounds, ({ token }) => token)) {
     const attempts = own.filter(({ kind }) => kind === "attempt");
     const gapMs = attempts.reduce((most, { at }, index) => Math.max(most, at - (attempts[index - 1]?.at ?? at)), 0);
     owners.set(token, senders.get(attempts[0] ?? own[0]));

@@ -1,8 +1,6 @@
 // Infers which senders on different nodes are one client, where their values do not tell: they send the same kind of
 // command at about the same time.
 
-import { groupedBy } from "@/lib/contract";
-
 /** The commands of one attempt reach all nodes within this time. */
 const SPREAD_MS_MAX = 1000;
 /** A command is compared with this many before it, and as many after it. */
@@ -29,8 +27,8 @@ export function matchSenders(commands: readonly SentAt[]): ReadonlyMap<string, s
   const scores = new Map<string, Map<string, number>>();
   // Contenders start at the same moments, so the outcome of their commands tells them apart better than the time does.
   const describe = ({ host, group, role }: SentAt): string => `${host} ${group} ${role}`;
-  const byRole = groupedBy(commands, describe);
-  const byOutcome = groupedBy(commands, (each) => `${describe(each)} ${each.isDone}`);
+  const byRole = Map.groupBy(commands, describe);
+  const byOutcome = Map.groupBy(commands, (each) => `${describe(each)} ${each.isDone}`);
   for (const alike of [...byRole.values(), ...byOutcome.values()]) {
     alike.sort((a, b) => a.at - b.at);
     for (const [index, { node, at, sender }] of alike.entries()) {
@@ -39,7 +37,7 @@ export function matchSenders(commands: readonly SentAt[]): ReadonlyMap<string, s
         .filter((other) => other.node !== node && Math.abs(other.at - at) <= SPREAD_MS_MAX);
       const weigh = (other: SentAt): number => 1 / (1 + Math.abs(other.at - at));
       // A command has one vote on each other node, so that a few coincidences cannot outweigh the rest.
-      for (const candidates of groupedBy(neighbors, (other) => other.node).values()) {
+      for (const candidates of Map.groupBy(neighbors, (other) => other.node).values()) {
         const total = candidates.reduce((sum, other) => sum + weigh(other), 0);
         for (const other of candidates) {
           const [first, second] = sender < other.sender ? [sender, other.sender] : [other.sender, sender];
@@ -64,7 +62,7 @@ export function matchSenders(commands: readonly SentAt[]): ReadonlyMap<string, s
   };
   for (const { pair } of pairs.sort((a, b) => b.score - a.score)) unite(pair);
   // A client can reach its nodes from different addresses, such as over two networks.
-  const senders = [...groupedBy(commands, ({ sender }) => sender).values()].slice(0, SENDERS_MAX);
+  const senders = [...Map.groupBy(commands, ({ sender }) => sender).values()].slice(0, SENDERS_MAX);
   for (const one of senders)
     for (const other of senders)
       if (one[0].group === other[0].group && one[0].host !== other[0].host)

@@ -1,6 +1,5 @@
 // Decides which attempts had a quorum, and follows each hold to its end.
 
-import { groupedBy } from "@/lib/contract";
 import { quorumOf } from "@/lib/engine/core";
 import { isStructured } from "../effect/mistakes";
 import { listRandomIds } from "../effect/same-holder";
@@ -101,8 +100,8 @@ interface TokenState {
 
 /** Sets each round's kind, outcome and hold. @param rounds oldest first */
 export function judgeRounds(rounds: readonly JudgedRound[], setup: JudgeSetup): JoinedHold[] {
-  const byToken = groupedBy(rounds, ({ token }) => token);
-  const startKeys = groupedBy(setup.startKeys, ({ token }) => token ?? "");
+  const byToken = Map.groupBy(rounds, ({ token }) => token);
+  const startKeys = Map.groupBy(setup.startKeys, ({ token }) => token ?? "");
   const open = new OpenHolds(setup.errorMs);
   const holds: JoinedHold[] = [];
   const states = new Map<string, TokenState>();

@@ -1,6 +1,5 @@
 // Joins the commands into *rounds*: the commands that a client sent to all nodes together, one on each node.
 
-import { groupedBy } from "@/lib/contract";
 import { listRandomIds } from "../effect/same-holder";
 import { findFirst } from "./senders";
 import { CLOCK_ERROR_MS, type TimedCommand } from "./timeline";
@@ -31,10 +30,10 @@ export interface Round {
  */
 export function omitEarlierRounds(commands: readonly TimedCommand[], from: number): readonly TimedCommand[] {
   const sample = commands.slice(0, SAMPLE_MAX).filter(({ isInTurn }) => !isInTurn);
-  const [reference = []] = [...groupedBy(sample, ({ node }) => node).values()].sort((a, b) => b.length - a.length);
+  const [reference = []] = [...Map.groupBy(sample, ({ node }) => node).values()].sort((a, b) => b.length - a.length);
   const delays = new Map(
     Array.from(
-      groupedBy(sample, ({ node }) => node),
+      Map.groupBy(sample, ({ node }) => node),
       ([node, own]) => {
         const nearest = own.flatMap(({ at, token, role }) => {
           const gaps = reference.flatMap((other) =>
@@ -47,7 +46,7 @@ export function omitEarlierRounds(commands: readonly TimedCommand[], from: numbe
     ),
   );
   const first = Math.min(...[...delays.values()].flatMap((ms) => ms ?? []));
-  const attempts = groupedBy(
+  const attempts = Map.groupBy(
     sample.filter(({ role }) => role === "attempt"),
     ({ node, token }) => `${node} ${token}`,
   );
@@ -81,13 +80,13 @@ export function joinRounds(
   startTimes: ReadonlyMap<string, number>,
   errorMs: number,
 ): Round[] {
-  const byToken = [...groupedBy(commands, ({ token }) => token).values()];
+  const byToken = [...Map.groupBy(commands, ({ token }) => token).values()];
   const inTurn = byToken.filter((own) => own[0].isInTurn && own.some(({ node }) => node !== own[0].node));
   const joined = new Set(inTurn.flat());
   const describe = ({ token, role, name }: TimedCommand): string => `${role} ${role === "write" ? name : ""} ${token}`;
   const kinds = new Map(
-    Array.from(groupedBy(commands, describe), ([kind, alike]) => {
-      const byNode = groupedBy(alike, ({ node }) => node);
+    Array.from(Map.groupBy(commands, describe), ([kind, alike]) => {
+      const byNode = Map.groupBy(alike, ({ node }) => node);
       const most = Math.max(...Array.from(byNode.values(), ({ length }) => length));
       return [kind, { byNode, most, rounds: [] as Round[], nextIndexes: new Map<string, number>() }];
     }),

@@ -1,7 +1,6 @@
 // Puts the commands of all nodes on one clock, and finds the role and the token of each. Times are milliseconds on that
 // clock. Tokens are secret.
 
-import { groupedBy } from "@/lib/contract";
 import {
   type CommandRole,
   type LockCommand,
@@ -140,7 +139,7 @@ export function createTimeline(
   const ours = new Set(compared.filter(({ database }) => database === null).flatMap(listTokens));
   const isOurs = (command: TimedCommand): boolean =>
     command.database === null || listTokens(command).some((each) => ours.has(each));
-  const otherDatabases = groupedBy(
+  const otherDatabases = Map.groupBy(
     all.filter((each) => !isOurs(each) && each.role !== "read"),
     ({ database }) => database ?? 0,
   );
@@ -157,7 +156,7 @@ export function createTimeline(
 function findCopies(commands: readonly TimedCommand[], streams: readonly CommandStream[]): Copies[] {
   if (streams.every(({ database }) => database === null)) return [];
   const grants = commands.filter(({ role, isDone, values }) => role === "attempt" && isDone && values.some(mayBeToken));
-  return [...groupedBy(grants, ({ node, values }) => `${node} ${values[0]}`).values()].flatMap((alike) => {
+  return [...Map.groupBy(grants, ({ node, values }) => `${node} ${values[0]}`).values()].flatMap((alike) => {
     const [
       {
         node,
@@ -177,7 +176,7 @@ function findCopies(commands: readonly TimedCommand[], streams: readonly Command
 
 /** A script that changed nothing has the role that it had where it did. A script that also acquires is an attempt. */
 function resolveRoles(commands: readonly TimedCommand[]): TimedCommand[] {
-  const byScript = groupedBy(commands, ({ script }) => script?.id);
+  const byScript = Map.groupBy(commands, ({ script }) => script?.id);
   const roles = new Map(Array.from(byScript, ([id, runs]) => [id, new Set(runs.map(({ role }) => role))]));
   return commands.filter((command) => {
     const { script, role, values } = command;
@@ -193,7 +192,7 @@ function resolveRoles(commands: readonly TimedCommand[]): TimedCommand[] {
 /** Whether a value belongs to one client, because no other tried to acquire with it on the same node. */
 function isOwnValue(value: string, uses: readonly TimedCommand[], nodeCount: number): boolean {
   if (!mayBeToken(value)) return false;
-  const byNode = [...groupedBy(uses, ({ node }) => node).values()];
+  const byNode = [...Map.groupBy(uses, ({ node }) => node).values()];
   if (THREAD_OWNER.test(value) && nodeCount > 1) return byNode.length > 1;
   // A heartbeat can come through several proxies. A script that stores a name acquires, whatever it found.
   const isName = listRandomIds(value).length === 0;
@@ -211,7 +210,7 @@ function assignTokens(commands: readonly TimedCommand[], startKeys: readonly Tim
   const attempted = commands.flatMap((each) => (acquires(each) && each.values.length === 1 ? each.values : []));
   const known = new Set([...attempted, ...startKeys.map(({ value }) => value)]);
   const lastValues = new Map<string, string>();
-  const byValue = groupedBy(commands, (command) => {
+  const byValue = Map.groupBy(commands, (command) => {
     const { values, role, node, address, isBlind } = command;
     if (role === "write" && !isBlind) return undefined;
     const last = lastValues.get(`${node} ${address}`) ?? "";

@@ -1,6 +1,5 @@
 // Compares what a trace says about a program with the clients' own log.
 
-import { groupedBy } from "@/lib/contract";
 import { type Traced, traceLines } from "../locks/trace-lines";
 import type { Attempt } from "./clients";
 import { applyFix, createProgram, KEY, type Program } from "./program";
@@ -35,7 +34,7 @@ export class Score {
 
   /** The number of programs with each kind of problem. */
   tally(): Record<string, number> {
-    const seeds = groupedBy(this.problems, ({ check }) => check);
+    const seeds = Map.groupBy(this.problems, ({ check }) => check);
     return Object.fromEntries(
       Array.from(seeds, ([check, own]) => [check, new Set(own.map((each) => each.program)).size]),
     );

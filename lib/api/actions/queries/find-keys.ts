@@ -1,4 +1,4 @@
-import { endpoint, groupedBy, keySearchQuerySchema, keySearchSchema, mayChange } from "@/lib/contract";
+import { endpoint, keySearchQuerySchema, keySearchSchema, mayChange } from "@/lib/contract";
 import { withLinkedSignal } from "@/lib/engine/core";
 import { searchKeys } from "@/lib/locks";
 import { createConcurrencyLimit } from "../concurrency-limit";
@@ -27,7 +27,7 @@ export const findKeys = endpoint("GET /keys", {
     );
     const { connections } = console;
     const elsewhere = result.keys.filter(({ howToOpen }) => howToOpen !== null);
-    for (const [database, keys] of groupedBy(elsewhere, (key) => key.database)) {
+    for (const [database, keys] of Map.groupBy(elsewhere, (key) => key.database)) {
       const urls = connections.listDatabaseUrls(cluster.config.id, database);
       if (urls.length === 0) continue;
       const offer = connections.offerDatabase(cluster.config.id, database, person);

@@ -1,4 +1,4 @@
-import { AppError, endpoint, globMatcher, groupedBy, type KeyValue, keyValueSchema, maySeeKey } from "@/lib/contract";
+import { AppError, endpoint, globMatcher, type KeyValue, keyValueSchema, maySeeKey } from "@/lib/contract";
 import { hashKeyName } from "@/lib/locks";
 import type { StoredValue } from "@/lib/masters";
 import { createConcurrencyLimit } from "../concurrency-limit";
@@ -73,7 +73,7 @@ async function readNodes(resource: string, { cluster: { masters, wallClock } }: 
       unread.push({ node, reason: answer !== undefined && "reason" in answer ? answer.reason : "no reply" });
   }
   const readAt = Math.round(wallClock());
-  const values = [...groupedBy(found, ({ value }) => JSON.stringify(value)).values()]
+  const values = [...Map.groupBy(found, ({ value }) => JSON.stringify(value)).values()]
     .toSorted((a, b) => b.length - a.length)
     .flatMap((group) =>
       group[0] === undefined ? [] : { nodes: group.map(({ node }) => node), ...formatValue(group[0].value, readAt) },

@@ -15,7 +15,6 @@ import {
   endpoint,
   explainOverlaps,
   explainSuccession,
-  groupedBy,
   type Hold,
   historyMomentSchema,
   historyQuerySchema,
@@ -174,7 +173,7 @@ export const listStats = endpoint("GET /stats", {
 
 /** Holders whose masked names are equal become one. */
 function showStoredHolders(stats: PatternStats, { cluster: { inventory } }: ActionContext): PatternStats {
-  const byName = groupedBy(stats.holders, ({ name }) => inventory.names.showStoredName(stats.pattern, name));
+  const byName = Map.groupBy(stats.holders, ({ name }) => inventory.names.showStoredName(stats.pattern, name));
   const holders = [...byName].flatMap(([name, own]) => {
     const sum = (field: "holds" | "heldMs"): number => own.reduce((total, each) => total + (each[field] ?? 0), 0);
     return name === null ? [] : { name, holds: sum("holds"), heldMs: sum("heldMs") };

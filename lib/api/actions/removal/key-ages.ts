@@ -1,6 +1,6 @@
 // Asks lib/locks which of a target's keys an earlier force-expire should have deleted.
 
-import { AppError, type AuditEntry, groupedBy } from "@/lib/contract";
+import { AppError, type AuditEntry } from "@/lib/contract";
 import { waitAtMost } from "@/lib/engine/core";
 import { parseToken } from "@/lib/engine/redis";
 import { entriesByLock, type KeyAges } from "@/lib/locks";
@@ -55,7 +55,7 @@ export async function readLatestForceExpires({
   const from = Math.round(wallClock() - UNKNOWN_FOR_MS);
   const reading = audit.list({ action: "lock.force_expired", from, limit: AUDIT_ENTRIES_MAX });
   const entries = await waitAtMost(inventory.clock, AUDIT_WAIT_MS, reading).catch(() => null);
-  return groupedBy(entries?.flatMap(entriesByLock) ?? [], ({ target }) => target);
+  return Map.groupBy(entries?.flatMap(entriesByLock) ?? [], ({ target }) => target);
 }
 
 export function addKeyAges(

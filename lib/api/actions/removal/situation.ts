@@ -6,7 +6,6 @@ import {
   escapeInvisible,
   formatDuration,
   getHolderName,
-  groupedBy,
   type HolderClient,
   hostOf,
   isAssumedHeld,
@@ -339,7 +338,7 @@ function listOtherTokens(subject: Subject): RemovalSituation["otherTokens"] {
   const others = subject.nodes.filter(({ hasTarget, fingerprint }) => !hasTarget && fingerprint !== null);
   const [held] = listOtherHolderKeys(subject);
   return Array.from(
-    groupedBy(others, ({ fingerprint }) => String(fingerprint)),
+    Map.groupBy(others, ({ fingerprint }) => String(fingerprint)),
     ([fingerprint, own]) => {
       const places = listNames(own);
       if (fingerprint === held?.fingerprint) return { fingerprint, nodes: places, role: "holder" };

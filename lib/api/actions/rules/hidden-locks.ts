@@ -3,7 +3,6 @@
 import {
   countOf,
   escapeGlob,
-  groupedBy,
   maySeeEveryKey,
   type Rule,
   type RulePreview,
@@ -96,7 +95,7 @@ async function suggestExceptions(
   };
   // A rule for just the pattern of a lock is meant to hide it.
   const unintended = hidden.filter((name) => suggestPattern(name) !== draft.pattern);
-  const families = [...groupedBy(unintended, choosePattern)].slice(0, EXCEPTIONS_MAX);
+  const families = [...Map.groupBy(unintended, choosePattern)].slice(0, EXCEPTIONS_MAX);
   if (families.length === 0) return [];
   const matchers = families.map(([pattern]) => globMatcher(pattern));
   const locks = new Set(hidden);
@@ -127,7 +126,7 @@ async function suggestExceptions(
 
 /** One of each pattern first, so that a stream of jobs does not crowd out a rare lock. */
 function formatNames(names: readonly string[]): string {
-  const firsts = Array.from(groupedBy(names, (name) => suggestPattern(name)).values(), ([first]) => first);
+  const firsts = Array.from(Map.groupBy(names, (name) => suggestPattern(name)).values(), ([first]) => first);
   const named = [...new Set([...firsts, ...names])].slice(0, NAMED_MAX).map((name) => readableKey(name).slice(0, 200));
   return named.join(", ") + (names.length > named.length ? " and others" : "");
 }

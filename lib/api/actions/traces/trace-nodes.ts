@@ -1,6 +1,6 @@
 // Runs MONITOR on the first node that permits it, or on all masters at once.
 
-import { AppError, groupedBy, joinWithAnd, TRACE_BYTES_MAX } from "@/lib/contract";
+import { AppError, joinWithAnd, TRACE_BYTES_MAX } from "@/lib/contract";
 import { waitAtMost } from "@/lib/engine/core";
 import { type Inventory, readTopology } from "@/lib/locks";
 import type { KeyReading, Master, TraceAnswer, TraceProgress } from "@/lib/masters";
@@ -72,7 +72,7 @@ export async function findObstacle(masters: readonly Master[], signal: AbortSign
 export function describeRisks(
   nodes: readonly { readonly node: string; readonly risks: readonly string[] }[],
 ): string[] {
-  const byRisk = groupedBy(
+  const byRisk = Map.groupBy(
     nodes.filter(({ risks }) => risks.length > 0).toSorted((a, b) => a.node.localeCompare(b.node, "en")),
     ({ risks }) => risks[0],
   );

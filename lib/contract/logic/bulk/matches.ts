@@ -1,6 +1,5 @@
 // Which of the locks that match a search a force-expire or revoke changes. The pages and the CLI both decide here.
 
-import { groupedBy } from "../../helpers/maps";
 import { countOf } from "../../helpers/words";
 import type { HolderConnection } from "../../schemas/holders/holder-connection";
 import type { LockList, LockState } from "../../schemas/locks/answers";
@@ -176,7 +175,7 @@ export function planMatches(
 function groupByStatus(candidates: readonly Candidate[], included: readonly LockStatusKind[]): StatusGroup[] {
   const statuses = LOCK_STATUSES.map((status) => {
     const own = candidates.filter((each) => each.status === status);
-    const families = [...groupedBy(own, ({ family }) => family)]
+    const families = [...Map.groupBy(own, ({ family }) => family)]
       .map(([family, { length }]) => ({ family, count: length }))
       .sort((a, b) => b.count - a.count || a.family.localeCompare(b.family, "en"));
     return { status, isIncluded: included.includes(status), count: own.length, families };

@@ -1,4 +1,3 @@
-import { groupedBy } from "../../helpers/maps";
 import type { LockState } from "../../schemas/locks/answers";
 import { formatLockStatus } from "./lock-status";
 
@@ -18,7 +17,7 @@ const SHARED_THREAD =
 
 /** Lists the owners of a token that may be several holders. */
 export function describeOwners(owners: LockState["owners"] = []): string {
-  const places = [...groupedBy(owners, ({ label }) => label)].map(
+  const places = [...Map.groupBy(owners, ({ label }) => label)].map(
     ([label, own]) => `${label} on ${own.map(({ node }) => node).join(", ")}`,
   );
   return `${SHARED_THREAD.slice(0, -1)}: ${places.join("; ")}.`;

@@ -1,4 +1,3 @@
-import { groupedBy } from "../../helpers/maps";
 import { countOf, joinWithAnd } from "../../helpers/words";
 import { CONNECTION_LABELS, type HolderConnection } from "../../schemas/holders/holder-connection";
 import { nameServer, type OnServer } from "./server-names";
@@ -38,7 +37,7 @@ export function describeKeptKeys(
 /** One sentence for each reason with which nodes refused a request. */
 export function describeRefusals(nodes: readonly Omit<NodeOutcome, "result">[] = []): string[] {
   const refused = nodes.filter(({ isRefused }) => isRefused);
-  return [...groupedBy(refused, ({ reason }) => reason ?? "")].map(
+  return [...Map.groupBy(refused, ({ reason }) => reason ?? "")].map(
     ([reason, group]) => `Refused by ${group.map(nameServer).join(", ")}: ${reason.replace(/\.$/, "")}.`,
   );
 }

@@ -1,6 +1,5 @@
 // What the dialogs and the command line show of the situations in a preview.
 
-import { groupedBy } from "../../helpers/maps";
 import { capitalize } from "../../helpers/words";
 import type { ServerFinding } from "../../schemas/cluster/servers";
 import { type RemovalSituation, SITUATION_KINDS, type SituationStatement } from "../../schemas/locks/situation";
@@ -72,7 +71,7 @@ export function summarizeSituations(situations: readonly RemovalSituation[]): re
     const lead = statements.find(({ kind }) => kind !== "successor");
     return statements.filter((each) => each === lead || each.tone === "danger" || each.kind === "successor");
   });
-  const byKind = groupedBy(counted, ({ kind }) => kind);
+  const byKind = Map.groupBy(counted, ({ kind }) => kind);
   const lines = SITUATION_KINDS.flatMap((kind): Line[] => {
     const own = byKind.get(kind);
     if (own === undefined) return [];

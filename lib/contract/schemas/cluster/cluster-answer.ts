@@ -1,5 +1,4 @@
 import * as z from "zod";
-import { groupedBy } from "../../helpers/maps";
 import { identificationSchema } from "../holders/holder-connection";
 import { epochMs, remainingMs } from "../numbers";
 import { gapsSchema } from "./gaps";
@@ -341,7 +340,7 @@ const LOSS_VERBS: Readonly<Record<string, string>> = {
 export function describeRecentLosses({ nodes, n }: Pick<Cluster, "nodes" | "n">): string {
   const losses = nodes.flatMap(({ id, recentLoss }) => (recentLoss ? { id, cause: recentLoss.cause } : []));
   return Array.from(
-    groupedBy(losses, ({ cause }) => LOSS_VERBS[cause] ?? "may have lost keys"),
+    Map.groupBy(losses, ({ cause }) => LOSS_VERBS[cause] ?? "may have lost keys"),
     ([verb, group]) => {
       const names = `${group.length === 1 ? "Node" : "Nodes"} ${group.map(({ id }) => id).join(", ")}`;
       return `${n === 1 ? "The node" : names} ${verb}.`;

@@ -2,7 +2,6 @@
 
 import * as z from "zod";
 import { formatDuration } from "../../helpers/duration";
-import { groupedBy } from "../../helpers/maps";
 import { escapeInvisible } from "../../logic/names/readable-key";
 
 /** The most counters that are reported for one node. */
@@ -90,7 +89,7 @@ export function hideUnknownCodes(rising: Rising): Rising {
 
 /** The counters of all nodes. Several addresses of one server or Redis Cluster count once. */
 export function listRising(nodes: readonly { runId: string | null; rising?: Rising | undefined }[]): Rising {
-  const servers = groupedBy(nodes, (node) => node.runId ?? node);
+  const servers = Map.groupBy(nodes, (node) => node.runId ?? node);
   return [...servers.values()].flatMap((same) => same.find(({ rising }) => rising !== undefined)?.rising ?? []);
 }
 
@@ -117,7 +116,7 @@ export function selectRising(rising: Rising, lock: LockKeys): Rising {
 /** One label and text for each counter, summed over the nodes. They are sorted by name, so that lines stay in place. */
 export function describeRising(rising: Rising, namesNodes: boolean): { label: string; text: string }[] {
   const sorted = rising.toSorted((a, b) => a.counter.localeCompare(b.counter, "en"));
-  const groups = groupedBy(sorted, ({ counter, evictionPolicy }) => `${counter} ${evictionPolicy}`);
+  const groups = Map.groupBy(sorted, ({ counter, evictionPolicy }) => `${counter} ${evictionPolicy}`);
   return [...groups.values()].map((group) => {
     const count = group.reduce((sum, each) => sum + each.count, 0).toLocaleString("en-US");
     const seconds = Math.max(1, Math.round(Math.max(...group.map(({ withinMs }) => withinMs)) / 1000));

@@ -1,6 +1,5 @@
 // The tokens of a lock that have no quorum, and whether they may still be attempts.
 
-import { groupedBy } from "@/lib/contract";
 import { findForceExpire, listForced } from "../../holds/removals/forced-tokens";
 import { ATTEMPT_MS } from "../../holds/verdict/attempts";
 import { isHeld, type LockFacts } from "./facts";
@@ -24,7 +23,7 @@ export function listRivalNodes(facts: LockFacts): string[] {
   if (nodes().some(({ reading }) => reading === "unknown")) return [];
   const forced = listForced(facts.holds);
   const others = nodes().filter(({ fingerprint }) => fingerprint !== null && fingerprint !== verdict.fingerprint);
-  return [...groupedBy(others, ({ fingerprint }) => String(fingerprint))].flatMap(([token, own]) => {
+  return [...Map.groupBy(others, ({ fingerprint }) => String(fingerprint))].flatMap(([token, own]) => {
     const isAttempt = (measureAgeMs?.(token) ?? ATTEMPT_MS) < ATTEMPT_MS;
     return isAttempt || hadQuorum(facts, token) || findForceExpire(forced, token) ? [] : own.map(({ node }) => node);
   });

@@ -1,6 +1,6 @@
 // What followed the latest force-expires and revokes, according to the holds. Times are monotonic milliseconds.
 
-import { type Followed, groupedBy, type HoldRecord, type StillBlockedKind } from "@/lib/contract";
+import type { Followed, HoldRecord, StillBlockedKind } from "@/lib/contract";
 import { isUnfinished } from "../../holds/removals/old-keys";
 import type { TokenRemoval } from "../../holds/removals/operator-actions";
 import { type HoldState, toRecord } from "../../holds/state";
@@ -72,7 +72,7 @@ export function summarizeActions(
   now: number,
   toEpoch: (at: number) => number,
 ): Followed[] {
-  const actions = [...groupedBy(outcomes, ({ tokenRemoval }) => tokenRemoval.id).values()].flatMap(
+  const actions = [...Map.groupBy(outcomes, ({ tokenRemoval }) => tokenRemoval.id).values()].flatMap(
     (locks): Followed[] => {
       const [{ resource, tokenRemoval }] = locks;
       const { id, at, actor, reason } = tokenRemoval;

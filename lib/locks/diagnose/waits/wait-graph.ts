@@ -4,7 +4,7 @@
 // only under the conditions of `selectBlocking`. A hold is identified by its `firstSeenAt`, and a token by its
 // `fingerprint`.
 
-import { groupedBy, hostOf, PURPOSES, type Waiting, type WaitingClient } from "@/lib/contract";
+import { hostOf, PURPOSES, type Waiting, type WaitingClient } from "@/lib/contract";
 import type { ViewContext } from "../../observe/context";
 import type { LockRow } from "../rows/row";
 import { findComponents } from "./circular-waits";
@@ -173,7 +173,7 @@ export class WaitGraph {
     });
     const edges = selectBlocking(waiting);
     const components = findComponents(edges);
-    const cycles = groupedBy(
+    const cycles = Map.groupBy(
       edges.filter(({ from, to }) => components.has(from) && components.get(from) === components.get(to)),
       ({ from }) => components.get(from) ?? [],
     );
@@ -229,8 +229,8 @@ interface Edge {
  * counts only after `STANDBY_MS`. The result is the waits whose needs form a cycle of locks.
  */
 function selectBlocking(edges: readonly Edge[]): Edge[] {
-  const byWaiter = groupedBy(edges, ({ from }) => from);
-  const needs = [...groupedBy(edges, ({ resource }) => resource).values()].flatMap(([{ resource, to, acquiredAt }]) =>
+  const byWaiter = Map.groupBy(edges, ({ from }) => from);
+  const needs = [...Map.groupBy(edges, ({ resource }) => resource).values()].flatMap(([{ resource, to, acquiredAt }]) =>
     (byWaiter.get(to) ?? [])
       .filter(
         ({ wait }) =>

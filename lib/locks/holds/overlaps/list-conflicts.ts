@@ -2,7 +2,7 @@
 // time. With the lists A, B, C and C, D, E, one client can lock A and B while the other locks D and E. Times are
 // monotonic milliseconds.
 
-import { append, type ClientIdentity, createHold, groupedBy, type HoldRecord } from "@/lib/contract";
+import { append, type ClientIdentity, createHold, type HoldRecord } from "@/lib/contract";
 import type { Client, Hold } from "../../observe/clients/client";
 import { allowsTwoQuorums, countSharedAtMost } from "../../observe/clients/server-lists";
 import type { Holds } from "../holds";
@@ -130,7 +130,7 @@ export class ListConflicts {
 /** The clients with a list that conflicts with any other list; normally none. */
 function selectSuspects(clients: readonly Client[]): Client[] {
   const withLists = clients.filter(({ serverLists }) => serverLists.length > 0);
-  const groups = [...groupedBy(withLists, encodeLists).values()].slice(0, LISTS_MAX);
+  const groups = [...Map.groupBy(withLists, encodeLists).values()].slice(0, LISTS_MAX);
   return groups.filter(([one]) => groups.some(([other]) => compareLists(one, other).some(Boolean))).flat();
 }
 

@@ -1,7 +1,6 @@
 // Compares the lists of masters that two clients are configured with. `count` is the length of a list, and `ids` has
 // the `run_id` of only those servers that the client is connected to.
 
-import { groupedBy } from "@/lib/contract";
 import { quorumOf } from "@/lib/engine/core";
 import type { ServerList } from "@/lib/engine/redis";
 import type { Client } from "./client";
@@ -38,7 +37,7 @@ export function findOddClients(clients: Iterable<Client>): Set<Client> {
   const uses = [...clients]
     .filter(({ absentSince }) => absentSince === null)
     .flatMap((client) => client.serverLists.map((list) => ({ client, list })));
-  const groups = [...groupedBy(uses, ({ list }) => `${list.count} ${list.ids}`).values()];
+  const groups = [...Map.groupBy(uses, ({ list }) => `${list.count} ${list.ids}`).values()];
   const common = groups.sort((a, b) => b.length - a.length).slice(0, COMPARED_MAX);
   const differ = (one: Servers, other: Servers): boolean =>
     countSharedAtMost(one, other) < Math.max(one.count, other.count);

@@ -1,4 +1,4 @@
-import { type DatabaseSample, type DiscoveryAnswer, type FamilyOf, groupedBy } from "@/lib/contract";
+import type { DatabaseSample, DiscoveryAnswer, FamilyOf } from "@/lib/contract";
 import { globMatcher } from "@/lib/masters/layouts";
 import { findUncountedNodes } from "../../observe/context";
 import { listConfirmingMatchers } from "../../observe/mirror/patterns";
@@ -54,7 +54,7 @@ export class Discovery {
     const { masters, clock, layouts } = this.#options;
     const servers = await Promise.all(masters.map((master) => sampleDatabases(master, clock)));
     const copies = findUncountedNodes(new Map(masters.map((master) => [master.id, master.status()])));
-    const byNumber = groupedBy(
+    const byNumber = Map.groupBy(
       servers.flatMap(({ databases }) => databases),
       ({ database }) => database,
     );

@@ -4,15 +4,7 @@
 // - `looksLikeLock`: how well their format matches a lock library's layout. A rule overrides it, and it is at most
 //   `possible` for an unconfirmed group.
 
-import {
-  type DiscoveryAnswer,
-  escapeGlob,
-  type FamilyOf,
-  groupedBy,
-  hasWord,
-  maskIds,
-  type Rule,
-} from "@/lib/contract";
+import { type DiscoveryAnswer, escapeGlob, type FamilyOf, hasWord, maskIds, type Rule } from "@/lib/contract";
 import { bytesOfKey } from "@/lib/engine/core";
 import {
   classifyValue,
@@ -68,14 +60,14 @@ export function groupsOf(
   isCovered: (key: string) => boolean,
   context: GroupContext = {},
 ): readonly Group[] {
-  const byKey = groupedBy(samples, ({ keySample }) => keySample.key);
+  const byKey = Map.groupBy(samples, ({ keySample }) => keySample.key);
   const samplesOf = (key: string) => byKey.get(key) ?? [];
   const groups: Group[] = [];
   const certainties = new Map(
     Array.from(byKey, ([key, own]) => [key, assessKey(key, dropCopies(own, context), layouts, context)]),
   );
   for (const [pattern, keys] of groupByFamily(certainties, context)) {
-    const byType = groupedBy(keys, (key) => samplesOf(key)[0]?.keySample.type ?? "none");
+    const byType = Map.groupBy(keys, (key) => samplesOf(key)[0]?.keySample.type ?? "none");
     for (const [type, own] of byType) {
       const recognised = own.map((key) => recognitionOf(dropCopies(samplesOf(key), context), layouts));
       const [first = null, ...others] = new Set(own.map((key) => context.rules?.match(key) ?? null));
@@ -130,7 +122,7 @@ function groupByFamily(
   const select = (key: string): Families => families[certainties.get(key) ?? "data"];
   const keys = [...certainties.keys()];
   const noted = new Map(keys.map((key) => [key, select(key).note(familyOf(decodeName(key)))]));
-  return groupedBy(keys, (key) => toPattern(select(key).find(noted.get(key) ?? key)));
+  return Map.groupBy(keys, (key) => toPattern(select(key).find(noted.get(key) ?? key)));
 }
 
 /** The name of a key that is not UTF-8, with one character per byte. Bytes outside ASCII become a control character. */
@@ -213,7 +205,7 @@ function recognitionOf(samples: readonly NodeKeySample[], layouts: Layouts): Rec
 /** Decides whether a group looks like locks from the layouts recognized for its keys, or else from its pattern. */
 function judge(pattern: string, recognised: readonly (Recognition | null)[]): Judgement {
   const known = recognised.filter((recognition) => recognition !== null);
-  const ranked = [...groupedBy(known, ({ id }) => id).values()].sort((a, b) => b.length - a.length);
+  const ranked = [...Map.groupBy(known, ({ id }) => id).values()].sort((a, b) => b.length - a.length);
   const why = ranked.map(
     ([{ label, confidence }, ...others]) =>
       `${others.length + 1} of ${recognised.length} match: ${label} (${confidence}).`,

@@ -1,6 +1,6 @@
 // What the tests of several rules share.
 
-import { groupedBy, hideUnknownCodes } from "@/lib/contract";
+import { hideUnknownCodes } from "@/lib/contract";
 import type { Join, JoinedClient } from "../../join/join";
 import type { JudgedRound } from "../../join/outcomes";
 import { distinct, type Found, type TraceFacts } from "../finding";
@@ -14,7 +14,7 @@ export function eachClient(test: (client: JoinedClient, facts: TraceFacts) => Fo
       const found = test(client, facts);
       return found === null ? [] : { ...found, clients: [client.label] };
     });
-    const groups = groupedBy(all, ({ level, nodes, variant, items, databases, provesOverlap, count }) =>
+    const groups = Map.groupBy(all, ({ level, nodes, variant, items, databases, provesOverlap, count }) =>
       JSON.stringify([level, nodes, variant, items, databases, provesOverlap, count === 0]),
     );
     return Array.from(groups.values(), (alike) => ({

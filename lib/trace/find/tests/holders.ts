@@ -1,6 +1,6 @@
 // The tests for holds that overlapped, lost their keys, or expired.
 
-import { groupedBy, joinWithAnd } from "@/lib/contract";
+import { joinWithAnd } from "@/lib/contract";
 import { formatMs } from "../../join/measures";
 import type { JoinedHold, JudgedRound } from "../../join/outcomes";
 import { type Deletion, findEnd, isProof, listLostNodes, type Overlap } from "../../join/overlaps";
@@ -67,7 +67,7 @@ export function overwrites(facts: TraceFacts): readonly Found[] {
 export function deletesOthers(facts: TraceFacts): readonly Found[] {
   const { deletions, overlaps, owners } = facts.join;
   const byRound = new Map(deletions.map((each) => [each.round, each]));
-  const proven = groupedBy(
+  const proven = Map.groupBy(
     overlaps.filter(({ cause, isProven }) => cause === "deleted" && isProven),
     ({ first }) => first.lostTo,
   );

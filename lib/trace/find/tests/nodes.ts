@@ -1,6 +1,5 @@
 // The tests for attempts, extensions and releases that do not reach enough nodes.
 
-import { groupedBy } from "@/lib/contract";
 import { quorumOf } from "@/lib/engine/core";
 import { toHost } from "../../effect";
 import type { Join, JoinedClient } from "../../join/join";
@@ -141,7 +140,7 @@ export const setsDifferentTtls = eachClient((client, { join }) => {
   const ttls = listDifferentTtls(listRounds(client, "attempt"), join) ?? [];
   const asked = join.nodes.flatMap(({ node }, index) => (ttls[index] ? { node, ttl: ttls[index] } : []));
   const items = Array.from(
-    groupedBy(asked, ({ ttl }) => ttl),
+    Map.groupBy(asked, ({ ttl }) => ttl),
     ([ttl, own]) => `${ttl} on ${own.map(({ node }) => node).join(", ")}`,
   );
   return items.length === 0 ? null : { items };
@@ -168,7 +167,7 @@ export function usesSeparateDatabase({ join }: TraceFacts): readonly Found[] {
 }
 
 export function countsDatabasesAsNodes({ join }: TraceFacts): readonly Found[] {
-  return Array.from(groupedBy(join.copies, ({ node, databases }) => `${node} ${databases}`).values(), (alike) => ({
+  return Array.from(Map.groupBy(join.copies, ({ node, databases }) => `${node} ${databases}`).values(), (alike) => ({
     clients: distinct(alike.map(({ token, host }) => join.owners.get(token)?.label ?? host)),
     nodes: [alike[0].node],
     databases: alike[0].databases,

@@ -1,6 +1,5 @@
 // The tests that use what this lock's clients sent besides their commands on it.
 
-import { groupedBy } from "@/lib/contract";
 import { toHost } from "../../effect";
 import type { Join, JoinedClient } from "../../join/join";
 import { distinct, type Found, type TraceFacts } from "../finding";
@@ -18,7 +17,7 @@ export function mayBeDeadlocked({ join }: TraceFacts): readonly Found[] {
   };
   const waiters = new Set(join.clients.filter(isWaiting));
   if (holder === undefined || waiters.size === 0) return [];
-  const byHost = groupedBy(join.clients, ({ host }) => host);
+  const byHost = Map.groupBy(join.clients, ({ host }) => host);
   for (const { node, otherLocks = [] } of join.nodes) {
     const byAddress = mapConnections(node, join);
     // A pool may use another connection for each lock.

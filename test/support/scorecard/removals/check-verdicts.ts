@@ -1,6 +1,6 @@
 // Compares a lock's verdict, votes, validity and time until it is free with its keys, and with what a new client gets.
 
-import { groupedBy, isAssumedHeld, type LockDetail } from "@/lib/contract";
+import { isAssumedHeld, type LockDetail } from "@/lib/contract";
 import { driftMs, quorumOf, type VerdictKind } from "@/lib/engine/core";
 import type { Report } from "./check-changes";
 import { ONE_SERVER_LOCK } from "./history";
@@ -35,7 +35,7 @@ export function checkVerdict(world: World, score: Score, report: Report, lock: L
   const { masters } = world.simulation;
   const quorum = quorumOf(masters.length);
   const keys = world.listKeys(lock.resource);
-  const tokens = [...groupedBy(keys, ({ fingerprint }) => fingerprint)];
+  const tokens = [...Map.groupBy(keys, ({ fingerprint }) => fingerprint)];
   const [holder, own = []] = tokens.find(([, each]) => each.length >= quorum) ?? [];
   const unread = masters.filter(({ isReachable }) => !isReachable).length;
   const { verdict, votes, heldForAtLeastMs, freeFromMs, nodes } = lock;

@@ -1,6 +1,6 @@
 // Reads the list, the families, the issues and each lock's page, and compares them with the truth and with each other.
 
-import { groupedBy, type Issue, type LockDetail, type LockState } from "@/lib/contract";
+import type { Issue, LockDetail, LockState } from "@/lib/contract";
 import type { HeldFamily } from "@/lib/locks";
 import { readCluster } from "../observe";
 import type { Report } from "./check-changes";
@@ -81,7 +81,7 @@ function checkFamilies(
   reportOn: (lock: string) => Report,
 ): void {
   const confirmed = locks.filter(({ certainty }) => certainty === "confirmed");
-  for (const [name, members] of groupedBy(confirmed, ({ family }) => family)) {
+  for (const [name, members] of Map.groupBy(confirmed, ({ family }) => family)) {
     const report = reportOn(members[0]?.resource ?? "");
     const family = families.find((each) => each.family === name);
     const shown = family?.statuses?.flatMap(({ status, locks: count }) => Array(count).fill(status)).sort();
