@@ -136,9 +136,7 @@ export class LoginSessions {
     if (this.#hasEnded(id)) return null;
     const known = this.#known.get(id);
     if (known !== undefined && this.#options.now() - known.readAt < FRESH_MS) return known.session;
-    const loading = this.#loading.get(id) ?? this.#load(id).finally(() => this.#loading.delete(id));
-    this.#loading.set(id, loading);
-    return loading;
+    return this.#loading.getOrInsertComputed(id, () => this.#load(id).finally(() => this.#loading.delete(id)));
   }
 
   async #load(id: string): Promise<Session | null> {

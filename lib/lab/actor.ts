@@ -148,7 +148,7 @@ export function summarizeRefusal({ votes }: Pick<Try, "votes">): string {
   for (const { node, kind, code } of votes) {
     if (kind === "granted" || kind === "pending") continue;
     const reason = code === "clock" ? "excluded for clock skew" : kind === "refused" ? "already locked" : kind;
-    nodesByReason.set(reason, [...(nodesByReason.get(reason) ?? []), node]);
+    nodesByReason.getOrInsert(reason, []).push(node);
   }
   const reasons = [...nodesByReason].map(
     ([reason, nodes]) => `${nodes.length === 1 ? "node" : "nodes"} ${nodes.join(", ")} ${reason}`,

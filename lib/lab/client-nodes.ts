@@ -71,8 +71,7 @@ export function inTurn(
   const turns = new Map<string, Turns>();
   return nodes.map((node, index) =>
     wrapped(node, requests, async (request) => {
-      const own = turns.get(request.token) ?? new Turns(order);
-      turns.set(request.token, own);
+      const own = turns.getOrInsertComputed(request.token, () => new Turns(order));
       await own.of(index);
       // The engine has already decided or given up, so a key that was granted now would never be released.
       const vote: AcquireVote = request.isCancelled() ? { kind: "timeout" } : await sent(node, request, requests);
@@ -120,13 +119,10 @@ function wrapped(
     id: node.id,
     autoGuard: node.autoGuard,
     async acquire(request) {
-      const own = requests.tries.get(request.token) ?? { fromMs: requests.now(), untilMs: requests.now() };
-      requests.tries.set(request.token, own);
+      const own = requests.tries.getOrInsert(request.token, { fromMs: requests.now(), untilMs: requests.now() });
       const vote = await acquire(request);
       if (vote.kind !== "timeout") own.untilMs = requests.now();
-      const votes = requests.votes.get(request.token) ?? [];
-      requests.votes.set(request.token, votes);
-      votes.push(labVoteOf({ node: node.id, vote }));
+      requests.votes.getOrInsert(request.token, []).push(labVoteOf({ node: node.id, vote }));
       return vote;
     },
     extend(request: ExtendRequest) {

@@ -139,8 +139,7 @@ function mergeRefusals(rows: ReadonlyMap<string, TraceCommand>): Map<string, Tra
   const firstIds = new Map<string, string>();
   for (const [id, row] of rows) {
     const kind = row.effect === "refused" && row.conclusion === undefined ? `${row.address} ${row.command}` : id;
-    const firstId = firstIds.get(kind) ?? id;
-    firstIds.set(kind, firstId);
+    const firstId = firstIds.getOrInsert(kind, id);
     const first = merged.get(firstId);
     const argumentsVary = first?.argumentsVary || row.argumentsVary || !isDeepStrictEqual(first?.args, row.args);
     merged.set(firstId, first ? { ...first, count: first.count + row.count, until: row.until, argumentsVary } : row);

@@ -1,4 +1,4 @@
-import { append, areRecordsOfSameHold, type HoldChanges, type HoldList, type HoldRecord } from "@/lib/contract";
+import { areRecordsOfSameHold, type HoldChanges, type HoldList, type HoldRecord } from "@/lib/contract";
 import { END_DELAY_MS, findBusyShare, findReportedMs, isSaturated, type Usage } from "./busy-locks";
 
 const MINUTE_MS = 60_000;
@@ -100,7 +100,7 @@ export class BusyMeter {
       if (hold.purpose === "shared") continue;
       const countedUntil = this.#close(hold);
       if (countedUntil !== undefined || (hold.end === null && hold.kind === "hold"))
-        append(this.#lasting, hold.resource, { hold, countedUntil: countedUntil ?? hold.startedAt });
+        this.#lasting.getOrInsert(hold.resource, []).push({ hold, countedUntil: countedUntil ?? hold.startedAt });
     }
     // Counts the new time of each followed hold, and drops those that are no longer reported.
     for (const lasting of [...this.#lasting.values()].flat()) {
@@ -158,7 +158,7 @@ export class BusyMeter {
 
   #remember(portions: readonly Portion[]): void {
     for (const { at, until, resource, heldMs, holds, longestMs } of portions) {
-      const locks = this.#recent.get(at) ?? new Map<string, RecentUse>();
+      const locks = this.#recent.getOrInsertComputed(at, () => new Map());
       const before = locks.get(resource);
       locks.set(resource, {
         until: Math.max(until, before?.until ?? 0),
@@ -166,7 +166,6 @@ export class BusyMeter {
         holds: holds + (before?.holds ?? 0),
         longestMs: Math.max(longestMs, before?.longestMs ?? 0),
       });
-      this.#recent.set(at, locks);
     }
     for (const [at, locks] of this.#recent) {
       if (this.#until - at > RECENT_MINUTES * MINUTE_MS) this.#recent.delete(at);

@@ -80,8 +80,8 @@ export class FamilyTrends {
       if (!this.#firstAcquires.has(pattern) && this.#firstAcquires.size < FIRST_ACQUIRES_MAX)
         this.#firstAcquires.set(pattern, at);
       const second = Math.floor(at / 1000) * 1000;
-      const counts = this.#acquires.get(second) ?? new Map<string, number>();
-      this.#acquires.set(second, counts.set(pattern, (counts.get(pattern) ?? 0) + 1));
+      const counts = this.#acquires.getOrInsertComputed(second, () => new Map());
+      counts.set(pattern, (counts.get(pattern) ?? 0) + 1);
     }
     for (const second of this.#acquires.keys()) if (Math.abs(now - second) > MINUTE_MS) this.#acquires.delete(second);
   }
@@ -200,12 +200,11 @@ export class FamilyTrends {
     for (const [second, counts] of this.#acquires) {
       for (const [pattern, count] of counts) {
         const family = this.#familyOf(pattern);
-        const tally = byFamily.get(family) ?? { holds: 0, inMinute: 0, firstAt: second, lastAt: second };
+        const tally = byFamily.getOrInsert(family, { holds: 0, inMinute: 0, firstAt: second, lastAt: second });
         if (second >= from && second < until) tally.holds += count;
         tally.inMinute += count;
         tally.firstAt = Math.min(tally.firstAt, second);
         tally.lastAt = Math.max(tally.lastAt, second);
-        byFamily.set(family, tally);
       }
     }
     return new Map(

@@ -72,17 +72,9 @@ export class HoldRecorder {
       now,
     );
     const slices = new Map<number, Slice>();
-    const sliceAt = (at: number): Slice => {
-      const minute = Math.floor(at / 60_000) * 60_000;
-      const slice = slices.get(minute) ?? createSlice(minute);
-      slices.set(minute, slice);
-      return slice;
-    };
-    const figuresAt = (at: number, pattern: string): Figures => {
-      const { figures } = sliceAt(at);
-      if (!figures.has(pattern)) figures.set(pattern, createFigures());
-      return figures.get(pattern) as Figures;
-    };
+    const sliceAt = (at: number): Slice => slices.getOrInsertComputed(Math.floor(at / 60_000) * 60_000, createSlice);
+    const figuresAt = (at: number, pattern: string): Figures =>
+      sliceAt(at).figures.getOrInsertComputed(pattern, () => createFigures());
     Object.assign(sliceAt(now), coverage);
     for (const [pattern, ms] of waitedMs) figuresAt(now, pattern).waitMs = Math.round(ms);
     for (const { hold, isStored, areWaitersKnown, isAssumed } of ended) {

@@ -1,6 +1,5 @@
 // An *urgent* request acts on one lock, or reads one without polling it. `classifyRequest` decides that.
 
-import { append } from "@/lib/contract";
 import { type Clock, sleep } from "@/lib/engine/core";
 
 /**
@@ -111,7 +110,9 @@ export class Scheduler {
   #enqueue(priority: Priority, kind: string): Promise<void> {
     this.#waiters += 1;
     if (this.#cancelTimer === null) this.#serveIn(0);
-    return new Promise((resume) => append(this.#queues[priority], kind, { since: this.#clock.now(), resume }));
+    return new Promise((resume) =>
+      this.#queues[priority].getOrInsert(kind, []).push({ since: this.#clock.now(), resume }),
+    );
   }
 
   #serveIn(delayMs: number): void {

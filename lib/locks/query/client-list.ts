@@ -1,6 +1,5 @@
 import {
   AppError,
-  append,
   type ClientDetail,
   type ClientList,
   type ClientStatus,
@@ -20,7 +19,7 @@ export function listClients(registry: ClientRegistry, rows: Iterable<LockRow>, r
   const holds = new Map<string, LockRow[]>();
   for (const row of rows) {
     const id = registry.findClient(row.fingerprint, row.states)?.id;
-    if (id !== undefined) append(holds, id, row);
+    if (id !== undefined) holds.getOrInsert(id, []).push(row);
   }
   const odd = findOddClients(registry.records.clients.values());
   const clients = [...registry.records.clients.values()]

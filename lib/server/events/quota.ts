@@ -42,7 +42,7 @@ export class StreamQuota {
     const slot: StreamSlot = {
       schedule: (task) => {
         if (!this.#slots.has(slot)) return;
-        this.#queues.set(client, (this.#queues.get(client) ?? new Map()).set(task, slot));
+        this.#queues.getOrInsertComputed(client, () => new Map()).set(task, slot);
         if (!this.#isRunning) void this.#run();
       },
       release: () => {

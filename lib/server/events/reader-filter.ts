@@ -19,10 +19,8 @@ export function createSessionMask(reader: Reader): (data: object) => object {
   if (maySeeEveryKey(reader)) return (data) => data;
   const permissions = encodePermissions(reader);
   return (data) => {
-    const forms = maskedData.get(data) ?? new Map<string, object>();
-    const masked = forms.get(permissions) ?? maskSessionsFor(reader, data);
-    maskedData.set(data, forms.set(permissions, masked));
-    return masked;
+    const forms = maskedData.getOrInsertComputed(data, () => new Map());
+    return forms.getOrInsertComputed(permissions, () => maskSessionsFor(reader, data));
   };
 }
 

@@ -87,8 +87,7 @@ function begin(
   scope: ClusterRuntime | ConsoleRuntime,
   endpoint: Endpoint<SessionContext>,
 ): () => void {
-  const counts = running.get(scope) ?? new Map<Endpoint<SessionContext>, number>();
-  running.set(scope, counts);
+  const counts = running.getOrInsertComputed(scope, () => new Map());
   const count = counts.get(endpoint) ?? 0;
   if (count >= PARALLEL_MAX) throw new AppError("too_many_requests", TOO_MANY);
   const end = requests.begin();

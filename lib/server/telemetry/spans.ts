@@ -113,12 +113,11 @@ class KeptAlive {
   /** To be called for each node; after as many calls of `answered` the span ends. */
   requested(request: AnyRequest): Span {
     const attributes = attributesOf(request.resources);
-    const extension = this.#extensions.get(request) ?? {
+    const extension = this.#extensions.getOrInsertComputed(request, () => ({
       span: this.#tracer.startSpan("redlock.extend", { attributes }, ROOT_CONTEXT),
       unanswered: 0,
-    };
+    }));
     extension.unanswered += 1;
-    this.#extensions.set(request, extension);
     return extension.span;
   }
 

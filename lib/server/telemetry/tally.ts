@@ -26,10 +26,7 @@ class Counter {
   readonly #counts = new Map<string, { readonly labels: Series["labels"]; value: number }>();
 
   add(labels: Series["labels"], by = 1): void {
-    const key = JSON.stringify(labels);
-    const counted = this.#counts.get(key);
-    if (counted === undefined) this.#counts.set(key, { labels, value: by });
-    else counted.value += by;
+    this.#counts.getOrInsert(JSON.stringify(labels), { labels, value: 0 }).value += by;
   }
 
   series(): Iterable<Series> {

@@ -294,7 +294,7 @@ export class KeyModel {
       // A script may try the same value twice. Only its first try counts.
       if (use.effects.find((each) => each.kind === kind && each.value === effect.value) !== effect) return;
       const isFree = this.#isFree(effect, use);
-      if (!this.#byValue.has(value)) this.#byValue.set(value, null);
+      this.#byValue.getOrInsert(value, null);
       this.#refusedIn.delete(use.address);
       if (!isFree) {
         note("refused", this.#assumeHeld(use.at));

@@ -65,9 +65,7 @@ export class StepTotals {
   }
 
   #getUser(address: string): UserTotals {
-    const user = this.users.get(address) ?? { commands: 0, refused: NEVER };
-    this.users.set(address, user);
-    return user;
+    return this.users.getOrInsert(address, { commands: 0, refused: NEVER });
   }
 }
 

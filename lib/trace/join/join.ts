@@ -132,7 +132,7 @@ export function joinAttempts(input: JoinInput): Join {
     owners.set(token, senders.get(attempts[0] ?? own[0]));
     lastUses.set(token, { at: own.at(-1)?.at ?? 0, gapMs });
   }
-  for (const { token, sender } of holds) if (!owners.has(token)) owners.set(token, senders.get(sender));
+  for (const { token, sender } of holds) owners.getOrInsert(token, senders.get(sender));
   const listed = clients.filter(({ rounds }) => rounds.length > 0);
   const heldKeys = new Set(holds.flatMap(({ keys }) => keys));
   return {

@@ -31,9 +31,7 @@ export function findObstacles(client: JoinedClient, attempts: readonly JudgedRou
       else if (isHeld) found = { kind: "holder", label: owner?.label ?? "the holder" };
       else if (owner !== undefined && !(isLeft(key, join) && at - key.from > LEFT_MS_MIN))
         found = { kind: "attempt", label: `attempts of ${owner.label}` };
-      const obstacle = obstacles.get(found.label) ?? { ...found, nodes: new Set() };
-      obstacles.set(found.label, obstacle);
-      obstacle.nodes.add(node);
+      obstacles.getOrInsertComputed(found.label, () => ({ ...found, nodes: new Set() })).nodes.add(node);
     }
   return [...obstacles.values()];
 }

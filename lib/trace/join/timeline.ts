@@ -96,9 +96,7 @@ export function createTimeline(
     const toKey = (hold: ReplayedHold): TimedKey => {
       const { isDeleted, isTakenOver, lastTtl } = hold;
       const [from, until] = [hold.from + offsetMs, hold.until + offsetMs];
-      const key = keys.get(hold) ?? { node, from, until, isDeleted, isTakenOver, hasLastTtl: lastTtl !== undefined };
-      keys.set(hold, key);
-      return key;
+      return keys.getOrInsert(hold, { node, from, until, isDeleted, isTakenOver, hasLastTtl: lastTtl !== undefined });
     };
     if (commands.start !== null && database === null) {
       const { key, value, expiresAt } = commands.start;

@@ -117,7 +117,7 @@ export function listKeyUses(sent: Call): KeyUse[] {
     isOpaque: inner.length === 0,
   };
   const byKey = new Map<string, Effect[]>(keys.map((key) => [key, []]));
-  for (const effect of effects) if (!byKey.get(effect.key)?.push(effect)) byKey.set(effect.key, [effect]);
+  for (const effect of effects) byKey.getOrInsert(effect.key, []).push(effect);
   for (const [key, own] of byKey)
     if (own.splice(EFFECTS_MAX).some(isWrite) || call.isTruncated) own.push({ key, kind: "unknown" });
   // A script that failed before it wrote a key was not refused, and its token did not mismatch.

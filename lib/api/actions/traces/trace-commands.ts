@@ -33,11 +33,7 @@ export function toCommandList(
   letters: Letters = new Map(),
 ): CommandList {
   const name = readableKey(key.resource.slice(0, NAME_LENGTH_MAX)) + (key.resource.length > NAME_LENGTH_MAX ? "…" : "");
-  const findLetter = (id: string): string => {
-    const letter = letters.get(id) ?? toLetter(letters.size);
-    letters.set(id, letter);
-    return letter;
-  };
+  const findLetter = (id: string): string => letters.getOrInsertComputed(id, () => toLetter(letters.size));
   const toValue = ({ id, bytes, start }: SentValue): TraceValue => {
     const hidden = { letter: findLetter(id), bytes };
     if (!showsValues || start === undefined) return hidden;

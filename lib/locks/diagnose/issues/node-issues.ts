@@ -57,7 +57,7 @@ export function listNodeIssues(cluster: Cluster): readonly NodeIssue[] {
     if (trouble === null) continue;
     const isPartOfOutage = blocksQuorum(node) || (trouble === "drained" && cluster.canLose < 0);
     const key = `nodes ${FAILURE_STAGES.includes(trouble) || isPartOfOutage ? "down" : trouble}`;
-    byKey.set(key, [...(byKey.get(key) ?? []), node]);
+    byKey.getOrInsert(key, []).push(node);
   }
   return [...byKey].map(([key, members]) => {
     const troubles = NODE_TROUBLES.map((trouble) => ({

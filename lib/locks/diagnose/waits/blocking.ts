@@ -1,4 +1,4 @@
-import { append, type Blocker, type Blocking, type HolderClient, type LockState, lockIdsOf } from "@/lib/contract";
+import { type Blocker, type Blocking, type HolderClient, type LockState, lockIdsOf } from "@/lib/contract";
 import type { ClientDirectory } from "../../observe/clients/directory";
 import type { LockRow } from "../rows/row";
 import { isStillWaiting } from "./wait-graph";
@@ -55,7 +55,7 @@ function indexByWaiter(
     const client = holder?.client ?? null;
     for (const { id, waitingMs } of clients.listWaiters(resource).filter(isStillWaiting)) {
       const isListed = awaited.get(id)?.at(-1)?.resource === resource;
-      if (id !== client?.id && !isListed) append(awaited, id, { resource, client, waitingMs });
+      if (id !== client?.id && !isListed) awaited.getOrInsert(id, []).push({ resource, client, waitingMs });
     }
   }
   return awaited;

@@ -1,5 +1,3 @@
-import { append } from "@/lib/contract";
-
 /**
  * Finds the strongly connected components of a directed graph with Kosaraju's algorithm, without recursion.
  *
@@ -11,8 +9,8 @@ export function findComponents(
   const unvisited = new Map<string, string[]>();
   const incoming = new Map<string, string[]>();
   for (const { from, to } of edges) {
-    append(unvisited, from, to);
-    append(incoming, to, from);
+    unvisited.getOrInsert(from, []).push(to);
+    incoming.getOrInsert(to, []).push(from);
   }
   const seen = new Set<string>();
   const finished: string[] = [];

@@ -68,7 +68,7 @@ function describePlaces(found: readonly Namesake[], lock: LockState): string {
   for (const { resource, database, node } of found) {
     const name = resource === lock.resource ? "" : ` as ${readableKey(resource)}`;
     const place = `in ${database === null ? "this database" : `database ${database}`}${name}`;
-    nodesByPlace.set(place, [...(nodesByPlace.get(place) ?? []), node]);
+    nodesByPlace.getOrInsert(place, []).push(node);
   }
   const places = [...nodesByPlace].map(([place, nodes]) =>
     nodes.length < quorumOf(lock.nodes.length) ? `${place} (seen only on ${nodes.join(", ")})` : place,

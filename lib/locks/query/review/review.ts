@@ -117,11 +117,8 @@ export class PossibleLocks {
 
   review(reader: Reader, now: number): Omit<Review, "readAt"> {
     const groups = new Map<string, Group>();
-    const groupOf = (pattern: string): Group => {
-      const group = groups.get(pattern) ?? { keys: 0, recent: 0, dataNames: 0, candidates: [] };
-      groups.set(pattern, group);
-      return group;
-    };
+    const groupOf = (pattern: string): Group =>
+      groups.getOrInsert(pattern, { keys: 0, recent: 0, dataNames: 0, candidates: [] });
     for (const rows of this.#rows.groups.list().flatMap((alike) => this.#split(alike, reader))) {
       const [first] = rows;
       // A new rule reaches the rows with their next assessment.

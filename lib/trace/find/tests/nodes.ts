@@ -186,13 +186,12 @@ function listMissedNodes(rounds: JoinedClient["rounds"], join: Join, lateMs = 0)
     ({ node, isTracedThroughout }) => isTracedThroughout && !rounds.some(({ commands }) => commands.has(node)),
   );
   if (!missed.includes(true)) return [];
-  const delays =
-    usualDelays.get(join) ??
+  const delays = usualDelays.getOrInsertComputed(join, () =>
     measureDelays(
       join.clients.flatMap((client) => client.rounds),
       join,
-    );
-  usualDelays.set(join, delays);
+    ),
+  );
   const remainingMs = join.until - (rounds[0]?.at ?? join.until);
   return join.nodes.flatMap(({ node }, index) =>
     missed[index] && remainingMs > Math.max(lateMs, 2 * (delays[index] ?? 0)) ? node : [],
