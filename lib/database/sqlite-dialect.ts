@@ -1,3 +1,4 @@
+import { setTimeout as sleep } from "node:timers/promises";
 import {
   type CompiledQuery,
   type DatabaseConnection,
@@ -131,7 +132,7 @@ class SqliteFile implements Driver, DatabaseConnection {
   async #beginWriting(): Promise<void> {
     const until = performance.now() + BUSY_MS_MAX;
     while (!(await this.#hasBegun(performance.now() > until))) {
-      await new Promise((resolve) => setTimeout(resolve, BUSY_PAUSE_MS));
+      await sleep(BUSY_PAUSE_MS);
     }
   }
 

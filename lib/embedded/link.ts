@@ -1,5 +1,6 @@
 import { once } from "node:events";
 import { type AddressInfo, connect, createServer, type Server, type Socket } from "node:net";
+import { setTimeout as sleep } from "node:timers/promises";
 import { Flow, type Valve } from "./flow";
 import { acceptsConnections, givePortBack, randomPort, takePort } from "./ports";
 
@@ -122,7 +123,7 @@ export class Link {
             cause,
           });
         }
-        await new Promise((resolve) => setTimeout(resolve, LISTEN_AGAIN_MS));
+        await sleep(LISTEN_AGAIN_MS);
       }
     }
   }

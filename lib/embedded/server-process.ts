@@ -1,6 +1,7 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { mkdir, readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
 import type { Keeper } from "./keeper-process";
 import { readServerInfo } from "./server-info";
 
@@ -88,7 +89,7 @@ export class ServerProcess {
           `${this.#options.program} was not ready within ${READY_WITHIN_MS / 1000}s: ${await this.#logTail()}`,
         );
       }
-      await new Promise((resolve) => setTimeout(resolve, LOOK_EVERY_MS));
+      await sleep(LOOK_EVERY_MS);
     }
     const words = await this.#logTail();
     if (/address already in use/i.test(words)) throw new PortTakenError(`Port ${this.port} is in use: ${words}`);

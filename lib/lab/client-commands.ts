@@ -1,3 +1,4 @@
+import { setTimeout as sleep } from "node:timers/promises";
 import type { LabEvent } from "@/lib/contract";
 import { describeRefusal, type Lock, quorumOf, RedlockEngine } from "@/lib/engine/core";
 import { fingerprintOf, Guard, noGuard, systemClock, systemRandom } from "@/lib/engine/redis";
@@ -122,7 +123,7 @@ export class ClientCommands {
       // A node whose clock was read too slowly gets no vote request. Others may have a reason that stays.
       if (isUp && (wanted.every(isReady) || performance.now() > knownBy)) return true;
       if (performance.now() > deadline) return false;
-      await new Promise((resolve) => setTimeout(resolve, LOOK_EVERY_MS));
+      await sleep(LOOK_EVERY_MS);
     }
   }
 

@@ -1,3 +1,4 @@
+import { setTimeout as sleep } from "node:timers/promises";
 import type { LabEvent } from "@/lib/contract";
 import { RedlockEngine } from "@/lib/engine/core";
 import { fingerprintOf, noGuard, systemClock, systemRandom } from "@/lib/engine/redis";
@@ -82,7 +83,7 @@ export class Crowd {
       this.#members.push(masters);
       while (!masters.every(isReady)) {
         if (performance.now() > deadline) throw new Error(`not connected within ${CONNECT_WITHIN_MS} ms`);
-        await new Promise((resolve) => setTimeout(resolve, LOOK_EVERY_MS));
+        await sleep(LOOK_EVERY_MS);
         await Promise.all(masters.map((master) => master.probe()));
       }
     }
@@ -95,7 +96,7 @@ export class Crowd {
     const contenders = this.#members
       .slice(0, task.clients)
       .map((masters, index) => this.#contender(index, masters, task));
-    await new Promise((resolve) => setTimeout(resolve, Math.max(0, task.startMs - this.#now())));
+    await sleep(Math.max(0, task.startMs - this.#now()));
     const untilMs = this.#now() + task.forMs;
     await Promise.all(contenders.map((each) => compete(each, task, untilMs)));
     // Reported afterwards, so that the reports do not take time from the contest.
@@ -140,13 +141,13 @@ async function compete(contender: Contender, task: ContestTask, untilMs: number)
     const { token } = lock;
     const atMs = now();
     const times = { askedMs, atMs, untilMs: endOf(lock, atMs) };
-    await new Promise((resolve) => setTimeout(resolve, holdMs));
+    await sleep(holdMs);
     const endedMs = now();
     const votes = requests.votes.get(token)?.toSorted((a, b) => a.node.localeCompare(b.node)) ?? [];
     wins.set(token, { ...times, endedMs, holder: fingerprintOf(token), votes });
     askedMs = null;
     await lock.release();
-    await new Promise((resolve) => setTimeout(resolve, REST_MS));
+    await sleep(REST_MS);
   }
   if (askedMs !== null) contender.cutMs = now() - askedMs;
 }

@@ -1,3 +1,4 @@
+import { setTimeout as sleep } from "node:timers/promises";
 import type { LabEvent } from "@/lib/contract";
 import { type Lock, LockLostError, type RedlockEngine } from "@/lib/engine/core";
 import { labVoteOf, type SentRequests } from "./client-nodes";
@@ -72,7 +73,7 @@ export async function write({ lock, own, now, report }: Job, task: WriteTask): P
     return remainingMs > 0;
   };
   if (!look()) return null;
-  await new Promise((resolve) => setTimeout(resolve, workMs));
+  await sleep(workMs);
   if (isCareful && !look()) return null;
   const fence = isFenced ? lock.fencingToken : null;
   return sendText(port, `${own.client} ${fence ?? "-"}\r\n`, WRITE_WITHIN_MS);

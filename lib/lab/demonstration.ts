@@ -108,10 +108,7 @@ export class Demonstration {
       settings: { nodeTimeoutMs, guard: isGuarded ? { mode: guard.mode, maxTtlMs: guard.maxTtlMs } : { mode: "off" } },
       maxTtlMs: isGuarded ? guard.maxTtlMs : Math.min(maxTtlMs, TTL_MS_MAX),
     };
-    let markExited = (): void => {};
-    const exited = new Promise<void>((resolve) => {
-      markExited = resolve;
-    });
+    const { promise: exited, resolve: markExited } = Promise.withResolvers<void>();
     const client = embedded.startClient(this.#program, task, {
       onMessage: (message) => {
         const lock = abandonedLockSchema.safeParse(message);

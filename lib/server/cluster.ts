@@ -257,10 +257,8 @@ const CONNECT_MS_MAX = 1500;
 /** Waits until every master is known, or has had its time. */
 async function connected(masters: readonly MasterNode[], clock: Clock): Promise<void> {
   await waitAtMost(clock, FIRST_MASTER_MS_MAX, Promise.race(masters.map((master) => master.whenTried())));
-  let unsubscribe = (): void => undefined;
-  const known = new Promise<void>((resolve) => {
-    unsubscribe = onAnyChange(masters, () => masters.every(isKnown) && resolve());
-  });
+  const { promise: known, resolve } = Promise.withResolvers<void>();
+  const unsubscribe = onAnyChange(masters, () => masters.every(isKnown) && resolve());
   if (!masters.every(isKnown)) await waitAtMost(clock, CONNECT_MS_MAX, known);
   unsubscribe();
 }

@@ -74,15 +74,11 @@ export async function followPage<Snapshot>(
     }
     return result;
   };
-  let wake = (): void => undefined;
-  const waitForChange = (): Promise<void> =>
-    new Promise((resolve) => {
-      wake = resolve;
-    });
-  let changed = waitForChange();
-  writer.onEnd(() => wake());
-  writer.onEnd(inventory.subscribe(() => wake()));
-  if (dependsOnTime(view) || includesFree(view)) writer.onEnd(repeat(clock, REFRESH_MS, () => wake()));
+  let changed = Promise.withResolvers<void>();
+  const wake = (): void => changed.resolve();
+  writer.onEnd(wake);
+  writer.onEnd(inventory.subscribe(wake));
+  if (dependsOnTime(view) || includesFree(view)) writer.onEnd(repeat(clock, REFRESH_MS, wake));
 
   const start = await share("page snapshot", () => {
     const feed = inventory.follow({ ...view, reader });
@@ -96,7 +92,7 @@ export async function followPage<Snapshot>(
     const data = step.from === feed ? step.data : feed.copy().next();
     if (data !== null) writer.send({ name: "locks", data });
     feed = step.to;
-    changed = waitForChange();
+    changed = Promise.withResolvers();
     return step;
   };
   const advance = (): PageStep => {
@@ -104,7 +100,7 @@ export async function followPage<Snapshot>(
     return apply({ from: feed, to, data: to.next() });
   };
   while (!writer.hasEnded()) {
-    await changed;
+    await changed.promise;
     const step = await share("page difference", advance, PAGE_MS);
     if (step !== null && step.to !== feed) apply(step);
   }

@@ -2,6 +2,7 @@
 // of its own, which waits for open event streams. Next calls instrumentation.ts, which starts the runtime and puts its handle on globalThis.
 
 import { createServer, type Server, type ServerResponse } from "node:http";
+import { setTimeout as sleep } from "node:timers/promises";
 import { type Config, consoleUrl, isInImage } from "@/lib/config";
 import { addBasePath, refuseOwnPath, removeBasePath } from "./base-path";
 import { redirectToCluster } from "./cluster-pages";
@@ -141,10 +142,7 @@ async function prepareNext(
 function endInOrder(server: Server) {
   const open = new Set<ServerResponse>();
   let firstAt: number | null = null;
-  let begin: () => void = () => undefined;
-  const begun = new Promise<void>((resolve) => {
-    begin = resolve;
-  });
+  const { promise: begun, resolve: begin } = Promise.withResolvers<void>();
   const stop = async (code: number): Promise<void> => {
     if (firstAt !== null) {
       if (performance.now() - firstAt > SAME_SIGNAL_MS) process.exit(code || 130);
@@ -177,7 +175,7 @@ function endInOrder(server: Server) {
 
 async function sent(responses: ReadonlySet<ServerResponse>): Promise<void> {
   const closed = [...responses].map((response) => new Promise((resolve) => response.once("close", resolve)));
-  await Promise.race([Promise.all(closed), new Promise((resolve) => setTimeout(resolve, SEND_MS_MAX))]);
+  await Promise.race([Promise.all(closed), sleep(SEND_MS_MAX)]);
 }
 
 /** After an unexpected error the state in memory may be wrong, including the holders of locks. */

@@ -44,26 +44,22 @@ export function keepAlive(context: ActionContext, lock: Lock, { engine, clock, t
   const until = forMs === undefined ? null : clock.now() + forMs;
   let validUntil = clock.now() + lock.remaining();
   let failed: ExtendOutcome | null = null;
-  let onLateFailure = (): void => {};
+  let nextAttempt: PromiseWithResolvers<void> | undefined;
   const onAttempt = (outcome: ExtendOutcome): void => {
     if (lock.remaining() > 0) validUntil = clock.now() + lock.remaining();
     if (outcome.kind === "extended") failed = null;
     else if (outcome.ballots.length > 0 && (failed === null || lock.remaining() >= LAST_TRIES_MS)) failed = outcome;
-    onLateFailure();
+    nextAttempt?.resolve();
   };
   const readVotes = async ({ outcome }: LockLostError): Promise<Votes> => {
     if (outcome?.kind === "lost") return votesOf(await outcome.settled());
     // Timeouts during a suspension say nothing about the nodes.
     if (clock.now() - validUntil > LATE_MS) return [];
     // The first attempt may still be waiting for nodes that hang.
-    if (failed === null)
-      await waitAtMost(
-        clock,
-        WAIT_MS_MAX,
-        new Promise<void>((resolve) => {
-          onLateFailure = resolve;
-        }),
-      );
+    if (failed === null) {
+      nextAttempt = Promise.withResolvers();
+      await waitAtMost(clock, WAIT_MS_MAX, nextAttempt.promise);
+    }
     return votesOf((await failed?.settled()) ?? []);
   };
   const onLost = (loss: LockLostError): void => {

@@ -151,10 +151,7 @@ function listShortages(answers: Traced["answers"]): string[] {
 /** @returns a function that resolves when this many nodes have called it, or else after `START_WAIT_MS` */
 function createBarrier(count: number, { clock }: Inventory): (master: Master) => Promise<void> {
   const ready = new Set<Master>();
-  let open = (): void => {};
-  const opened = new Promise<void>((resolve) => {
-    open = resolve;
-  });
+  const { promise: opened, resolve: open } = Promise.withResolvers<void>();
   let waiting: Promise<void> | undefined;
   return (master) => {
     if (ready.add(master).size === count) open();

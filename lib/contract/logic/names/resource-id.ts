@@ -1,5 +1,5 @@
 import * as z from "zod";
-import { bytesOfKey, canonicalKey, keyFromBytes, toLatin1 } from "@/lib/engine/core";
+import { bytesOfKey, canonicalKey, keyFromBytes } from "@/lib/engine/core";
 
 /** First character of an id that is the base64url of a key's bytes. */
 const BYTES_MARK = "~";
@@ -78,7 +78,8 @@ export function resourceIdOf(resource: string): string {
 
 /** The id of a resource in the form that has only letters, digits, `-` and `_` behind the `~`. */
 export function codedIdOf(resource: string): string {
-  return BYTES_MARK + base64Url(bytesOfKey(resource) ?? new TextEncoder().encode(resource));
+  const bytes = bytesOfKey(resource) ?? new TextEncoder().encode(resource);
+  return BYTES_MARK + bytes.toBase64({ alphabet: "base64url", omitPadding: true });
 }
 
 /**
@@ -100,16 +101,10 @@ export function resourceOfId(id: string): string | null {
   }
 }
 
-function base64Url(bytes: Uint8Array): string {
-  const binary = toLatin1(bytes);
-  return btoa(binary).replaceAll("+", "-").replaceAll("/", "_").replace(/=+$/, "");
-}
-
 function fromBase64Url(text: string): Uint8Array | null {
   if (!/^[A-Za-z0-9_-]*$/.test(text)) return null;
   try {
-    const binary = atob(text.replaceAll("-", "+").replaceAll("_", "/"));
-    return Uint8Array.from(binary, (character) => character.charCodeAt(0));
+    return Uint8Array.fromBase64(text, { alphabet: "base64url" });
   } catch {
     return null; // Not a possible length of base64.
   }
