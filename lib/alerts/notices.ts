@@ -1,4 +1,4 @@
-import { createHash } from "node:crypto";
+import { hash } from "node:crypto";
 import { describeStorm } from "./lock-rules";
 import type { Problem, StoredAlert, Told } from "./state";
 
@@ -41,14 +41,8 @@ export function summarize(due: readonly StoredAlert[], waiting: number): Pick<To
   if ((cause !== "stuck" && cause !== "no_expiry") || due.length < 2 || due.length + waiting <= STORM_ABOVE)
     return null;
   // From the alerts alone, so that Alertmanager deduplicates consoles that have lost their database.
-  const digest = createHash("sha256")
-    .update(
-      due
-        .map(({ id }) => id)
-        .sort()
-        .join(),
-    )
-    .digest("hex");
+  const ids = due.map(({ id }) => id).sort();
+  const digest = hash("sha256", ids.join());
   return {
     since: Math.min(...due.map(({ since }) => since)),
     summary: { id: `summary-${digest.slice(0, 16)}`, title: describeMembers(due).title },

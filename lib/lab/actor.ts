@@ -144,14 +144,12 @@ function isSilent({ votes }: Refusal): boolean {
 
 /** Why nodes withheld their votes, short enough for a headline. The event log has the full replies. */
 export function summarizeRefusal({ votes }: Pick<Try, "votes">): string {
-  const nodesByReason = new Map<string, string[]>();
-  for (const { node, kind, code } of votes) {
-    if (kind === "granted" || kind === "pending") continue;
-    const reason = code === "clock" ? "excluded for clock skew" : kind === "refused" ? "already locked" : kind;
-    nodesByReason.getOrInsert(reason, []).push(node);
-  }
-  const reasons = [...nodesByReason].map(
-    ([reason, nodes]) => `${nodes.length === 1 ? "node" : "nodes"} ${nodes.join(", ")} ${reason}`,
+  const withheld = votes.filter(({ kind }) => kind !== "granted" && kind !== "pending");
+  const byReason = Map.groupBy(withheld, ({ kind, code }) =>
+    code === "clock" ? "excluded for clock skew" : kind === "refused" ? "already locked" : kind,
+  );
+  const reasons = [...byReason].map(
+    ([reason, own]) => `${own.length === 1 ? "node" : "nodes"} ${own.map(({ node }) => node).join(", ")} ${reason}`,
   );
   return reasons.join("; ") || "the votes arrived too late";
 }

@@ -1,7 +1,6 @@
 import { CircleDashed, Search, X } from "lucide-react";
 import { type ReactNode, useRef } from "react";
 import {
-  append,
   FOLDING_PRESETS,
   mayLackLocks,
   nameNode,
@@ -173,11 +172,10 @@ function describeScan(scan: Scan): string {
 
 /** Why nodes are not read completely, with the nodes grouped by reason. */
 function reasonsOf(scan: Scan): readonly (readonly [reason: string, nodes: readonly string[]])[] {
-  const nodes = new Map<string, string[]>();
-  for (const { node, state, reason, problem } of scan.nodes) {
-    if (state === "complete" && problem == null) continue;
-    const why = reason ?? (state === "running" ? "scanning" : "not scanned");
-    append(nodes, why, node);
-  }
-  return [...nodes];
+  const unread = scan.nodes.filter(({ state, problem }) => state !== "complete" || problem != null);
+  const byReason = Map.groupBy(
+    unread,
+    ({ state, reason }) => reason ?? (state === "running" ? "scanning" : "not scanned"),
+  );
+  return Array.from(byReason, ([reason, own]) => [reason, own.map(({ node }) => node)]);
 }

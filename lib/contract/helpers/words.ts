@@ -11,9 +11,12 @@ export function messageOf(error: unknown): string {
   return error instanceof Error ? error.message : String(error);
 }
 
+/** British English has no comma before "and". */
+const AND_LIST = new Intl.ListFormat("en-GB");
+
 /** Such as "a, b and c". */
 export function joinWithAnd(items: readonly string[]): string {
-  return items.length < 2 ? items.join("") : `${items.slice(0, -1).join(", ")} and ${items.at(-1)}`;
+  return AND_LIST.format(items);
 }
 
 export function alignCells(lines: readonly (readonly string[])[], widths: readonly number[]): string[] {

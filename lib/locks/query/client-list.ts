@@ -16,11 +16,7 @@ const WORST_FIRST: readonly ClientStatus[] = ["disconnected", "unresponsive", "u
 
 /** Clients that hold or wait come first, by status. A client that has closed and left no lock is omitted. */
 export function listClients(registry: ClientRegistry, rows: Iterable<LockRow>, readAt: number): ClientList {
-  const holds = new Map<string, LockRow[]>();
-  for (const row of rows) {
-    const id = registry.findClient(row.fingerprint, row.states)?.id;
-    if (id !== undefined) holds.getOrInsert(id, []).push(row);
-  }
+  const holds = Map.groupBy(rows, (row) => registry.findClient(row.fingerprint, row.states)?.id);
   const odd = findOddClients(registry.records.clients.values());
   const clients = [...registry.records.clients.values()]
     .filter((client) => !client.isClosed || holds.has(client.info.id))

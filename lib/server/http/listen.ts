@@ -1,3 +1,4 @@
+import { once } from "node:events";
 import { type AddressInfo, createServer, type Server } from "node:net";
 import { acceptsConnections } from "@/lib/embedded";
 import { BootError } from "../env";
@@ -31,16 +32,12 @@ export async function requireFreePort(place: Address, verb: StartCommand): Promi
  *
  * @returns the port, also when 0 was requested
  */
-export function listen(server: Server, { host, port }: Address, verb: StartCommand): Promise<number> {
-  return new Promise((resolve, reject) => {
-    const fail = (error: NodeJS.ErrnoException) =>
-      reject(new BootError(portSentence(error.code, { host, port }, verb)));
-    server.once("error", fail);
-    server.listen({ host: host.replace(/^\[|\]$/g, ""), port }, () => {
-      server.off("error", fail);
-      resolve((server.address() as AddressInfo).port);
-    });
+export async function listen(server: Server, { host, port }: Address, verb: StartCommand): Promise<number> {
+  server.listen({ host: host.replace(/^\[|\]$/g, ""), port });
+  await once(server, "listening").catch((error: NodeJS.ErrnoException) => {
+    throw new BootError(portSentence(error.code, { host, port }, verb));
   });
+  return (server.address() as AddressInfo).port;
 }
 
 /** @param code of the failed listen */
