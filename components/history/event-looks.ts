@@ -4,7 +4,6 @@ import {
   Ellipsis,
   Eraser,
   Hourglass,
-  type LucideIcon,
   MemoryStick,
   Power,
   Repeat,
@@ -33,17 +32,12 @@ import {
   readableKey,
 } from "@/lib/contract";
 import { EVIDENCE_WORDS } from "../locks/detail/evidence-words";
+import type { PinLook } from "../locks/holds/hold-looks";
 import { LOCK_STATUS_LOOKS, SEVERITY_COLORS } from "../locks/verdicts";
 import { markLowerBound } from "../ui/time-left";
 import type { Entry } from "./entries";
 
-interface EventLook {
-  readonly word: string;
-  readonly icon: LucideIcon;
-  readonly color: string;
-}
-
-export const EVENT_LOOKS: Readonly<Record<HistoryEvent["kind"], EventLook>> = {
+export const EVENT_LOOKS: Readonly<Record<HistoryEvent["kind"], PinLook>> = {
   outage: { word: "outage", icon: ServerCrash, color: "text-bad" },
   double_holder: { word: "overlap", icon: UsersRound, color: "text-bad" },
   rerun: { word: "stalled job", icon: Repeat, color: "text-risk" },
@@ -59,15 +53,15 @@ export const EVENT_LOOKS: Readonly<Record<HistoryEvent["kind"], EventLook>> = {
   more: { word: "more", icon: Ellipsis, color: "text-mute" },
 };
 
-const POSSIBLE_OVERLAP: EventLook = { word: "possible overlap", icon: UsersRound, color: "text-risk" };
-const NO_TTL: EventLook = { ...LOCK_STATUS_LOOKS.no_expiry, color: LOCK_STATUS_LOOKS.no_expiry.text };
+const POSSIBLE_OVERLAP: PinLook = { word: "possible overlap", icon: UsersRound, color: "text-risk" };
+const NO_TTL: PinLook = { ...LOCK_STATUS_LOOKS.no_expiry, color: LOCK_STATUS_LOOKS.no_expiry.text };
 
-export function getIncidentLook(incident: DoubleHolder): EventLook {
+export function getIncidentLook(incident: DoubleHolder): PinLook {
   if (isExpectedOverlap(incident)) return { ...POSSIBLE_OVERLAP, color: "text-mute" };
   return isPossibleOverlap(incident) ? POSSIBLE_OVERLAP : EVENT_LOOKS.double_holder;
 }
 
-export function getEventLook(event: HistoryEvent): EventLook {
+export function getEventLook(event: HistoryEvent): PinLook {
   if (isServerEvent(event) && event.lost > 0) return { ...EVENT_LOOKS[event.kind], color: "text-risk" };
   if (event.kind === "ttl" && event.evidence.includes("no_expiry")) return NO_TTL;
   if (event.kind === "stuck") return { ...EVENT_LOOKS.stuck, color: SEVERITY_COLORS[event.severity].text };

@@ -22,7 +22,7 @@ import { Unknown } from "../ui/tooltip";
 import { EVIDENCE_WORDS } from "./detail/evidence-words";
 import { getHost } from "./holder-connection";
 import { describeWaiting, isFromTrace } from "./impact";
-import { type RowTimes, useSeenFor } from "./row-times";
+import { type RowTimes, useRowTimes, useSeenFor } from "./row-times";
 import { BarAt } from "./validity-bar";
 import { UnconfirmedValidity } from "./validity-note";
 import { isPossibleLock } from "./verdicts";
@@ -127,6 +127,11 @@ export const HolderName = memo(function HolderName({ lock }: Props): ReactNode {
     </span>
   );
 });
+
+/** `HeldFor` with its own timer, so that the rest of a row does not render on each tick. */
+export function Validity({ lock }: Pick<TimedProps, "lock">) {
+  return <HeldFor lock={lock} times={useRowTimes(lock)} />;
+}
 
 /** Validity left or, for a lock without a holder, the time until it is available. */
 export function HeldFor({ lock, times }: TimedProps) {

@@ -3,10 +3,10 @@ import type { LockState } from "@/lib/contract";
 import type { Gone, Timed } from "@/lib/web";
 import { RowActions } from "../locks/list/row-actions";
 import { GONE_WORDS } from "../locks/list/rows";
-import { HeldFor, ResourceLink } from "../locks/lock-cells";
+import { ResourceLink, Validity } from "../locks/lock-cells";
 import { StatusLabel } from "../locks/lock-status";
 import { Pip, tokensOf } from "../locks/pips";
-import { useKeyTtls, useRowTimes } from "../locks/row-times";
+import { useKeyTtls } from "../locks/row-times";
 import type { MatrixLayout } from "./matrix-layout";
 
 /** What a row needs to know of a node. */
@@ -96,10 +96,6 @@ function LockCells({
       </td>
     </>
   );
-}
-
-function Validity({ lock }: { readonly lock: Timed<LockState> }): ReactNode {
-  return <HeldFor lock={lock} times={useRowTimes(lock)} />;
 }
 
 const KEYLESS = { free: "no key", unknown: "not read", foreign: "other data" } as const;

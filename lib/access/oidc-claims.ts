@@ -1,5 +1,7 @@
 // Reads a user's name, groups and verified email address from the provider's claims.
 
+import { lowerAscii } from "@/lib/contract";
+
 export type Claims = Readonly<Record<string, unknown>>;
 
 const NAME_MAX = 100;
@@ -47,11 +49,6 @@ export function readEmail(claims: Claims, issuer: string): Email {
   if (issuer === GOOGLE_ISSUER && organization === null && !GMAIL_DOMAINS.includes(domain))
     return { kind: "unverified", reason: "the account is neither Gmail nor Google Workspace (no hd claim)" };
   return { kind: "verified", address, domain: (organization ?? domain) === domain ? domain : null };
-}
-
-/** `toLowerCase` alone would turn look-alikes such as the Kelvin sign into ASCII letters. */
-export function lowerAscii(text: string): string {
-  return text.replace(/[A-Z]/g, (letter) => letter.toLowerCase());
 }
 
 /** Follows a dotted path. Names may contain dots themselves; the longest name wins. */

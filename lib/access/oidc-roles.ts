@@ -1,5 +1,5 @@
-import { hasRole, type Rights } from "@/lib/contract";
-import { type Email, type Groups, lowerAscii } from "./oidc-claims";
+import { hasRole, lowerAscii, type Rights } from "@/lib/contract";
+import type { Email, Groups } from "./oidc-claims";
 
 /** An entry of `REDLOCK_OIDC_ROLES`. Sessions store a digest of these, so renaming a field logs everyone out. */
 export interface GroupRole extends Rights {

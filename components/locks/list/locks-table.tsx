@@ -2,17 +2,16 @@ import { type CSSProperties, memo, type ReactNode, useMemo, useRef } from "react
 import { type Sort, type SortColumn, useHeldLocks } from "@/lib/web";
 import { ColumnHead, SortableColumnHead } from "../../ui/table";
 import {
-  HeldFor,
   HolderName,
   ResourceLink,
   SeenSince,
   StatusDetails,
   summarizeHolder,
+  Validity,
   WaitingCount,
 } from "../lock-cells";
 import { StatusLabel } from "../lock-status";
 import { LockPips, measurePips, PipNames } from "../pips";
-import { useRowTimes } from "../row-times";
 import { useDrawnRows } from "./drawn-rows";
 import { RowActions } from "./row-actions";
 import { GONE_WORDS, type RowProps, type RowsProps, toRowProps } from "./rows";
@@ -189,7 +188,3 @@ const LockRow = memo(function LockRow(props: RowProps & Layout) {
     </tr>
   );
 });
-
-function Validity({ lock }: Pick<RowProps, "lock">): ReactNode {
-  return <HeldFor lock={lock} times={useRowTimes(lock)} />;
-}

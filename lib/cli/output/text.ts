@@ -1,4 +1,4 @@
-import { alignCells, formatDuration, readDuration } from "@/lib/contract";
+import { alignCells, formatDuration, readDuration, toUnicodeEscape } from "@/lib/contract";
 import { type Output, UsageError } from "../command";
 
 // What a terminal shows.
@@ -16,7 +16,7 @@ export function plain(text: string): string {
 
 /** JSON that is safe in a terminal too. `JSON.stringify` escapes only the control characters of ASCII. */
 export function toJson(value: unknown): string {
-  return JSON.stringify(value).replace(CONTROL, (each) => `\\u${each.charCodeAt(0).toString(16).padStart(4, "0")}`);
+  return JSON.stringify(value).replace(CONTROL, toUnicodeEscape);
 }
 
 /** Lines with aligned columns. */

@@ -1,4 +1,5 @@
 import { readSettings } from "@/lib/config";
+import { toUnicodeEscape } from "@/lib/contract";
 import type { Config } from "../env";
 
 type LogLevel = Config["logLevel"];
@@ -45,7 +46,7 @@ export function logAlways(
     config.logFormat === "json"
       ? JSON.stringify({ time, level, message, ...fields, ...error })
       : prettyLine({ time, level, message }, { ...fields, ...error });
-  process.stderr.write(`${line.replace(UNPRINTABLE, escapeCharacter)}\n`);
+  process.stderr.write(`${line.replace(UNPRINTABLE, toUnicodeEscape)}\n`);
 }
 
 function prettyLine(
@@ -60,10 +61,6 @@ function prettyLine(
 function formatField(name: string, value: unknown): string {
   if (name === "error") return String(value).replaceAll("\n", "\n  ");
   return typeof value === "string" && !/[\s"=]/.test(value) ? value : JSON.stringify(value);
-}
-
-function escapeCharacter(character: string): string {
-  return `\\u${character.charCodeAt(0).toString(16).padStart(4, "0")}`;
 }
 
 /** Matched by name: a production build has a copy of the class per bundle. */

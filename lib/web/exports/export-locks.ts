@@ -7,6 +7,7 @@ import {
   readableKey,
   readLockPages,
   type Scan,
+  toUnicodeEscape,
 } from "@/lib/contract";
 import { readPage } from "../requests/read-pages";
 
@@ -140,13 +141,8 @@ const CONTROL = /(?![\t\n]|\r\n)[\p{Cc}\p{Cs}\p{Bidi_Control}\u2028\u2029]/gu;
 export function csvCell(value: Value): string {
   if (value === null) return "";
   if (typeof value !== "string") return String(value);
-  const text = (FORMULA.test(value) ? "'" : "") + value.replace(INNER_FORMULA, "$1'").replace(CONTROL, escapeControl);
+  const text = (FORMULA.test(value) ? "'" : "") + value.replace(INNER_FORMULA, "$1'").replace(CONTROL, toUnicodeEscape);
   return /[",;\t\r\n]|^\s|\s$/.test(text) ? `"${text.replaceAll('"', '""')}"` : text;
-}
-
-/** As in JSON, so that a cell that holds JSON stays valid. */
-function escapeControl(character: string): string {
-  return `\\u${character.charCodeAt(0).toString(16).padStart(4, "0")}`;
 }
 
 export function isoTime(epochMs: number): string {

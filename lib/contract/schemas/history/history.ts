@@ -8,6 +8,10 @@ import { doubleHolderSchema, rerunSchema } from "./incidents";
 import { evidenceKindSchema } from "./past";
 import { type ServerEvent, serverEventSchema } from "./server-events";
 
+const nodeStateSchema = z
+  .string()
+  .describe("The node's `condition` as in `GET /cluster`, or `unknown` if no console was observing.");
+
 // `GET /history`: what the store has measured between two times.
 
 export const SERVER_EVENT_KINDS = serverEventSchema.shape.kind.options;
@@ -87,9 +91,7 @@ const eventSchema = z
       ...ending,
       kind: z.literal("node").describe("A node could not vote, or only slowly."),
       node: z.string(),
-      state: z
-        .string()
-        .describe("The node's `condition` as in `GET /cluster`, or `unknown` if no console was observing."),
+      state: nodeStateSchema,
     }),
     z.strictObject({
       ...lasting,
@@ -145,9 +147,7 @@ export const historySchema = z
             .array(
               z.strictObject({
                 at: epochMs,
-                state: z
-                  .string()
-                  .describe("The node's `condition` as in `GET /cluster`, or `unknown` if no console was observing."),
+                state: nodeStateSchema,
               }),
             )
             .describe("State changes. Each applies until the next."),
@@ -187,9 +187,7 @@ export const historyMomentSchema = z
       .array(
         z.strictObject({
           node: z.string(),
-          state: z
-            .string()
-            .describe("The node's `condition` as in `GET /cluster`, or `unknown` if no console was observing."),
+          state: nodeStateSchema,
           since: epochMs
             .nullable()
             .describe("When the state began (Unix time in ms); null if before the console started."),

@@ -4,6 +4,11 @@ import { codedIdOf, STORED_LOCK_IDS } from "../../logic/names/resource-id";
 import { clientIdentitySchema } from "../holders/clients";
 import { epochMs } from "../numbers";
 
+const incidentLockSchema = z
+  .strictObject({ ...STORED_LOCK_IDS, resource: z.string() })
+  .meta({ title: "IncidentLock" })
+  .describe("The affected lock.");
+
 // Two kinds of incidents: a second client held a lock before the time of the first holder was over, and a time without a quorum.
 
 /** What made a second holder possible, the likeliest cause first. */
@@ -38,10 +43,7 @@ export const doubleHolderSchema = z
       .literal("double_holder")
       .describe("A second client acquired the lock while the first may still have relied on it."),
     at: epochMs.describe("When the second token was first seen on a majority (Unix time in ms)."),
-    lock: z
-      .strictObject({ ...STORED_LOCK_IDS, resource: z.string() })
-      .meta({ title: "IncidentLock" })
-      .describe("The affected lock."),
+    lock: incidentLockSchema,
     first: claimSchema
       .extend({
         promisedUntil: epochMs
@@ -139,10 +141,7 @@ export const rerunSchema = z
     kind: z.literal("rerun").describe("A queue locked a job again after its lock had expired."),
     at: epochMs.describe("When the second hold began (Unix time in ms)."),
     expiredAt: epochMs.describe("When the first hold expired (Unix time in ms)."),
-    lock: z
-      .strictObject({ ...STORED_LOCK_IDS, resource: z.string() })
-      .meta({ title: "IncidentLock" })
-      .describe("The affected lock."),
+    lock: incidentLockSchema,
     family: z.string(),
   })
   .meta({ title: "RerunIncident" });

@@ -1,9 +1,8 @@
 // The result of a trace by client: its commands on all nodes, joined into attempts.
 
 import * as z from "zod";
+import { count } from "../numbers";
 import { traceCommandSchema } from "./trace-commands";
-
-const count = z.number().int().nonnegative();
 
 const groupSchema = z
   .strictObject({

@@ -1,6 +1,5 @@
 import * as z from "zod";
-
-const count = z.number().int().nonnegative();
+import { count } from "../numbers";
 
 export const conclusionKindSchema = z.enum([
   "unchecked_delete",

@@ -1,6 +1,7 @@
 import * as z from "zod";
 import { LOCK_IDS } from "../../logic/names/resource-id";
 import { risingSchema } from "../cluster/rising";
+import { count } from "../numbers";
 import { joinedTraceSchema } from "./joined-trace";
 import { traceAnswerSchema } from "./trace-answer";
 import { commandListSchema, conclusionKindSchema } from "./trace-commands";
@@ -14,8 +15,6 @@ export const TRACE_COST = `MONITOR raises a node's CPU load, and can halve the t
 
 /** The target of a trace without a lock, in the audit log. */
 export const ALL_KEYS = "*";
-
-const count = z.number().int().nonnegative();
 
 const connectionFields = {
   address: z.string().describe("The client's `host:port`, as the server sees it."),

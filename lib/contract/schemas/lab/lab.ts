@@ -4,6 +4,8 @@ import { labCrowdSchema, labWorkEvents, labVoteSchema as voteSchema } from "./la
 
 export { labClientName } from "../../logic/lab/lab-names";
 
+const operatorActionSchema = z.enum(["force-expire", "revoke"]).meta({ title: "LabOperatorAction" });
+
 /** The scenarios of the Quorum Lab, by their names in URLs. */
 export const LAB_SCENARIOS = [
   "single-instance",
@@ -156,10 +158,7 @@ const labEventSchema = z
       kind: z.literal("operator").describe("An operator acted on a lock on one node."),
       node: z.string(),
       resource: z.string(),
-      action: z
-        .enum(["force-expire", "revoke"])
-        .meta({ title: "LabOperatorAction" })
-        .describe("What the operator did."),
+      action: operatorActionSchema.describe("What the operator did."),
       outcome: z.string().describe("Result on the node."),
       holder: z.string().optional().describe("Fingerprint of the token that a revoke writes."),
     }),
@@ -209,10 +208,7 @@ const cueSchema = z.discriminatedUnion("kind", [
   }),
   z.strictObject({
     kind: z.literal("operator").describe("Type of event to match."),
-    action: z
-      .enum(["force-expire", "revoke"])
-      .meta({ title: "LabOperatorAction" })
-      .describe("Operator action to match."),
+    action: operatorActionSchema.describe("Operator action to match."),
   }),
   z.strictObject({
     kind: z.literal("raw").describe("Type of event to match."),

@@ -43,12 +43,11 @@ export const LOCK_SORTS = [
   "waiting",
 ] as const;
 
+const commaSeparated = z.string().transform((text) => text.split(",").filter((word) => word !== ""));
+
 /** A comma-separated list of words out of `words`, as `verdict=held,split`. */
 function listOf<const Word extends string>(words: readonly [Word, ...Word[]]) {
-  return z
-    .string()
-    .transform((text) => text.split(",").filter((word) => word !== ""))
-    .pipe(z.array(z.enum(words)));
+  return commaSeparated.pipe(z.array(z.enum(words)));
 }
 
 /** What a list is filtered and sorted by. */
@@ -105,11 +104,7 @@ export const locksQuerySchema = z
   });
 
 /** Comma-separated IDs, which are turned into names. */
-export const idListSchema = z
-  .string()
-  .transform((text) => text.split(",").filter((id) => id !== ""))
-  .pipe(z.array(resourceIdSchema).max(WATCHED_MAX))
-  .default([]);
+export const idListSchema = commaSeparated.pipe(z.array(resourceIdSchema).max(WATCHED_MAX)).default([]);
 
 export const STREAM_TOPICS = ["causes", "families", "review", "alerts"] as const;
 export type StreamTopic = (typeof STREAM_TOPICS)[number];

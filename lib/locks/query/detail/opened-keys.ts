@@ -1,4 +1,4 @@
-import type { HoldRecord } from "@/lib/contract";
+import { type HoldRecord, setBounded } from "@/lib/contract";
 import type { Master } from "@/lib/masters";
 import type { LockFacts } from "../../diagnose/assess/facts";
 import { LockStore } from "../../diagnose/lock-store";
@@ -47,10 +47,7 @@ export class OpenedKeys {
     const { isShared } = this.#setup;
     const context = this.#context();
     const store = this.#keys.get(resource)?.store ?? new LockStore({ isShared, listsEverything: true, maxTtlMs: null });
-    this.#keys.delete(resource);
-    this.#keys.set(resource, { store, until: context.now + FOLLOWED_MS });
-    const [oldest] = this.#keys.keys();
-    if (oldest !== undefined && this.#keys.size > OPENED_KEYS_MAX) this.#keys.delete(oldest);
+    setBounded(this.#keys, resource, { store, until: context.now + FOLLOWED_MS }, OPENED_KEYS_MAX);
     store.judge(resource, states, context, true);
     const { hold, heldMs } = store.inspector.inspect(resource, context, states).facts;
     const { firstSeenAt, renewals, lastRenewedAt, rhythm } = hold;

@@ -6,6 +6,7 @@ import {
   type KeySearchQuery,
   type KeySearchResult,
   lockIdsOf,
+  lowerAscii,
   RESULT_LIMIT_GAP,
   rankFoundKeys,
 } from "@/lib/contract";
@@ -152,10 +153,6 @@ function chooseGlobText(text: string): string {
     if (part.length > longest.length) longest = part;
   }
   return longest;
-}
-
-function lowerAscii(text: string): string {
-  return text.replace(/[A-Z]+/g, (letters) => letters.toLowerCase());
 }
 
 function explainDatabase({ address, sentinelName }: Master, database: number): string {

@@ -11,6 +11,7 @@ import {
   type Reader,
   type Review,
   type ReviewSign,
+  setBounded,
   suggestPattern,
 } from "@/lib/contract";
 import { isLockLibraryToken } from "@/lib/masters/layouts";
@@ -76,9 +77,7 @@ export class PossibleLocks {
     if (hasDataName(row)) return;
     const pattern = this.#suggest(resource);
     const names = this.#recent.get(pattern) ?? new Map();
-    names.delete(resource);
-    names.set(resource, { ...describeShape(row), goneAt: now });
-    if (names.size > RECENT_NAMES_MAX) names.delete(names.keys().next().value);
+    setBounded(names, resource, { ...describeShape(row), goneAt: now }, RECENT_NAMES_MAX);
     this.#recent.set(pattern, names);
   }
 
