@@ -1,6 +1,5 @@
 // Which of the locks that match a search a force-expire or revoke changes. The pages and the CLI both decide here.
 
-import { groupedBy } from "../../helpers/maps";
 import { countOf } from "../../helpers/words";
 import type { HolderConnection } from "../../schemas/holders/holder-connection";
 import type { LockList, LockState } from "../../schemas/locks/answers";
@@ -187,7 +186,7 @@ export function planMatches(
 /** Makes one message of those that differ only in the call, in backquotes, with which they end. */
 function joinCalls(messages: readonly string[]): string[] {
   return Array.from(
-    groupedBy(messages, (text) => text.replace(/`[^`]+`$/, "")),
+    Map.groupBy(messages, (text) => text.replace(/`[^`]+`$/, "")),
     ([lead, texts]) => {
       const calls = texts.slice(0, CALLS_MAX).map((text) => text.slice(lead.length + 1, -1));
       const rest = texts.length > CALLS_MAX ? ` Then preview again for the other ${texts.length - CALLS_MAX}.` : "";
@@ -199,7 +198,7 @@ function joinCalls(messages: readonly string[]): string[] {
 function groupByStatus(candidates: readonly Candidate[], included: readonly LockStatusKind[]): StatusGroup[] {
   const statuses = LOCK_STATUSES.map((status) => {
     const own = candidates.filter((each) => each.status === status);
-    const families = [...groupedBy(own, ({ family }) => family)]
+    const families = [...Map.groupBy(own, ({ family }) => family)]
       .map(([family, { length }]) => ({ family, count: length }))
       .sort((a, b) => b.count - a.count || a.family.localeCompare(b.family, "en"));
     return { status, isIncluded: included.includes(status), count: own.length, families };
