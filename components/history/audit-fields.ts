@@ -71,7 +71,7 @@ export function listAuditFields(details: unknown): readonly AuditField[] {
 
 /** Whether another field says the same in a more readable form. */
 function isRepeated(name: string, details: Fields): boolean {
-  if (name === "expiries") return "tokenExpiresAt" in details || "keyExpiresAt" in details;
+  if (name === "expiries") return ["tokenExpiresAt", "keyExpiresAt", "records"].some((key) => key in details);
   if (name === "resources") return "items" in details;
   return name === "cause" && ("resource" in details || "pattern" in details || "alert" in details);
 }
