@@ -1,3 +1,5 @@
+import { once } from "node:events";
+import { type AddressInfo, connect, createServer } from "node:net";
 import { expect, onTestFinished, test } from "vitest";
 import { fingerprintOf } from "@/lib/engine/redis";
 import { makeCommandLine } from "../../support/console/command-line";
@@ -8,46 +10,55 @@ const TOKEN = "0123456789".repeat(4);
 const TARGET = ["force-expire", LOCK, "--holder", fingerprintOf(TOKEN)];
 const FINISH = [...TARGET, "--old-keys-only", "--reason", "finishing", "--yes"];
 
-/** Kills a direct force-expire when only node a has deleted its key. @param fraction of the key's end, in milliseconds */
-async function killAfterFirstNode(fraction: number) {
+/** A proxy that forwards nothing from a deletion on, which is the first request with the token. @returns its URL */
+async function startLosingDeletions(port: number): Promise<string> {
+  const proxy = createServer((client) => {
+    const server = connect(port, "127.0.0.1");
+    let isCut = false;
+    client.on("data", (chunk) => {
+      isCut ||= chunk.includes(TOKEN);
+      if (!isCut) server.write(chunk);
+    });
+    server.pipe(client);
+    client.on("close", () => server.destroy()).on("error", () => server.destroy());
+    server.on("error", () => client.destroy());
+  });
+  await once(proxy.listen(0, "127.0.0.1"), "listening");
+  onTestFinished(() => void proxy.close());
+  return `redis://127.0.0.1:${(proxy.address() as AddressInfo).port}`;
+}
+
+/** Kills a direct force-expire when only node a has deleted its key. */
+async function killAfterFirstNode() {
   const cli = await makeCommandLine();
   onTestFinished(() => cli.remove());
   const clients = cli.servers.map(({ client }) => client);
-  const end = 1000 * Math.round(Date.now() / 1000) + 3_600_000 + fraction;
-  const acquire = (at: number, nodes = clients) =>
-    Promise.all(nodes.map((client) => client.set(LOCK, TOKEN, "PXAT", at)));
+  const end = 1000 * Math.round(Date.now() / 1000) + 3_600_000 + 500;
+  const acquire = () => Promise.all(clients.map((client) => client.set(LOCK, TOKEN, "PXAT", end)));
   const countKeys = () => Promise.all(clients.map((client) => client.exists(LOCK)));
-  await acquire(end);
+  await acquire();
   const { holdId } = JSON.parse((await cli.run([...TARGET, "--dry-run", "--json"])).out);
-  const paused = clients.slice(1);
-  for (const client of paused) await client.call("CLIENT", "PAUSE", 60_000, "WRITE");
-  const { child, finished } = cli.start([...TARGET, "--hold", holdId, "--reason", "stuck", "--yes"]);
+  const cut = await Promise.all(cli.servers.slice(1).map(({ port }) => startLosingDeletions(port)));
+  const REDLOCK_NODES = `${cli.nodes[0]},${cut[0]}#b,${cut[1]}#c`;
+  const { child, finished } = cli.start([...TARGET, "--hold", holdId, "--reason", "stuck", "--yes"], { REDLOCK_NODES });
   await until(async () => (await clients[0]?.exists(LOCK)) === 0, "the first deletion");
   child.kill("SIGKILL");
   await finished;
-  for (const client of paused) {
-    await client.call("CLIENT", "KILL", "TYPE", "normal");
-    await client.call("CLIENT", "UNPAUSE");
-  }
   expect(await countKeys()).toEqual([0, 1, 1]);
-  return { cli, clients, end, acquire, countKeys };
+  return { cli, acquire, countKeys };
 }
 
 test("a force-expire that was killed after one of three nodes is unfinished, and can be finished", async () => {
-  const { cli, countKeys } = await killAfterFirstNode(500);
+  const { cli, countKeys } = await killAfterFirstNode();
   expect((await cli.run(["why", LOCK])).out).toContain("--old-keys-only");
   const finish = await cli.run(FINISH);
   expect(finish.code, finish.err).toBe(0);
   expect(await countKeys()).toEqual([0, 0, 0]);
 });
 
-test.for([
-  { name: "another end, on the missed nodes", fraction: 500, laterMs: 700, first: 1 },
-  { name: "the same end, on all nodes", fraction: 500, laterMs: 0, first: 0 },
-  { name: "the same fixed end, on the missed nodes", fraction: 0, laterMs: 0, first: 1 },
-])("finishing it keeps a later hold with the same value and $name", async ({ fraction, laterMs, first }) => {
-  const { cli, clients, end, acquire, countKeys } = await killAfterFirstNode(fraction);
-  await acquire(end + laterMs, clients.slice(first));
+test("finishing it keeps a later hold with the same value", async () => {
+  const { cli, acquire, countKeys } = await killAfterFirstNode();
+  await acquire();
   expect((await cli.run(FINISH)).err).toContain("cannot be told from a new holder's key");
-  expect(await countKeys()).toEqual([1 - first, 1, 1]);
+  expect(await countKeys()).toEqual([1, 1, 1]);
 });

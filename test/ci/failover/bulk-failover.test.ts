@@ -30,6 +30,8 @@ test("SENTINEL FAILOVER during a bulk action is named, and the keys that are bac
   const refresh = vi.spyOn(inventory.servers, "refresh").mockImplementationOnce(async () => {
     await requestFailover(sentinels, "locks");
     await until(async () => (await promoted.info("replication")).includes("role:master"), "the promotion");
+    // The action must end before the switch is announced, also on a slow machine.
+    await group.stop();
   });
   onTestFinished(() => refresh.mockRestore());
 
@@ -39,7 +41,7 @@ test("SENTINEL FAILOVER during a bulk action is named, and the keys that are bac
 
   const changed = KEYS.filter((_, index) => items[index].answer?.nodes[0].result === "deleted");
   const back = await promoted.exists(changed);
-  expect(back).toBeGreaterThan(1);
+  expect(back, JSON.stringify(items.slice(16, 18))).toBeGreaterThan(1);
   const caveats = listBulkCaveats(items);
   expect(caveats).toEqual([
     expect.stringContaining("Node a failed over"),
