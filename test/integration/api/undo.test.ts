@@ -2,6 +2,12 @@
 
 import { randomUUID } from "node:crypto";
 import { beforeEach, expect, test } from "vitest";
+import { createCaller } from "@/lib/api/run-endpoint";
+import type { Command, Values } from "@/lib/cli/command";
+import { forceExpire } from "@/lib/cli/commands/removal";
+import { undo } from "@/lib/cli/commands/undo";
+import { sessionOf } from "@/lib/cli/sessions/direct-session";
+import { getCluster, getConsole } from "@/lib/server";
 import { fingerprintOf } from "@/lib/engine/redis";
 import { callApi, errorOf } from "../../support/console/api";
 import { apiConsole } from "../../support/console/api-console";
@@ -115,4 +121,28 @@ test("a lock in a library's own format gets no copy", async () => {
   const { body } = await write(key, 60_000, "ADDED:2026-01-31T08:00:00.123Z@web-1");
   expect(await readData(remove(key, "force-expire", body))).not.toHaveProperty("undo");
   expect(await errorOf(act(key, "undo", {}))).toMatchObject({ code: "not_found" });
+});
+
+test("a command says how to undo its removal through a console, and beforehand that a direct one keeps no copy", async () => {
+  const run = async (command: Command, values: Values, isDirect = false): Promise<string> => {
+    const person = { name: "ann", role: "operator", patterns: null, clusters: null } as const;
+    const caller = { ...createCaller(person, "ann"), ...(isDirect && { isDirect }) };
+    const session = sessionOf({ console: await getConsole(), cluster: await getCluster(), caller }, person);
+    const lines: string[] = [];
+    const print = (line: string): void => void lines.push(line);
+    const output = { isTerminal: false, print, note: print, answer: (_: unknown, show: () => void) => show() };
+    const given = { words: [SESSION], values, rest: [], output, signal: new AbortController().signal };
+    await command.run(given, isDirect ? session : { ...session, direct: null });
+    return lines.join("\n");
+  };
+  const { value, body } = await write(SESSION);
+  const named = { holder: body.fingerprint, exact: true };
+  const preview = await run(forceExpire, { ...named, "dry-run": true }, true);
+  expect(preview).toMatch(/This cannot be undone.*also add: --is-lock/s);
+  const confirmed = { ...named, hold: /--hold (\S+)/.exec(preview)?.[1], reason: body.reason, yes: true };
+  await expect(run(forceExpire, confirmed)).rejects.toThrow("--is-lock");
+  expect(await run(forceExpire, { ...confirmed, "is-lock": true })).toContain(`undo ${SESSION}`);
+  await expect(run(undo, { yes: true }, true)).rejects.toThrow("--url");
+  expect(await run(undo, { yes: true })).toContain(`Restored ${SESSION}`);
+  expect(await redis().get(SESSION)).toBe(value);
 });
