@@ -61,7 +61,7 @@ interface CallReport {
 export interface HoldReport extends CallReport {
   readonly fingerprint: Fingerprint;
   readonly heldMs: number;
-  readonly validMs?: number;
+  readonly validMs: number;
   /** The holder has the lock's signal, so a release request reaches it. */
   readonly canRequestRelease: boolean;
   /** Time since the first release request; null without one. */
@@ -72,7 +72,7 @@ export interface HoldReport extends CallReport {
 export interface LateRelease extends CallReport {
   readonly fingerprint: Fingerprint;
   /** The time from the grant to the call of `release`. */
-  readonly heldMs?: number;
+  readonly heldMs: number;
   /** The time since the call of `release`. */
   readonly releasedMsAgo?: number;
 }

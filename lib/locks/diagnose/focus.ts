@@ -42,9 +42,7 @@ export class Focus {
       if (key === null) return false;
       const client = this.#clients.findClient(key.fingerprint, states);
       const mayNameClient = client === null && Boolean(key.clientTag);
-      return (
-        mayNameClient || this.#clients.records.owners.has(key.fingerprint ?? "") || this.#isAsked(client, key, resource)
-      );
+      return mayNameClient || this.#isAsked(client, key, resource);
     };
     return this.#reported.has(resource) || states.some(isNeeded);
   }

@@ -49,7 +49,7 @@ export class Reader {
         cycles.noteReading(resource, node, reading);
       });
     },
-    // The records and owner keys of the engine's clients are not mirrored, so they are discovered here.
+    // The records of the engine's clients are not mirrored, so they are discovered here.
     keySkipped: (key) => this.#parts.failures.attempt("clients", () => this.#parts.clients.records.noteKey(key)),
     failed: (error) => this.noteFailure(error),
     reachabilityChanged: () => this.#parts.backlog.addAll(),

@@ -190,9 +190,7 @@ export class Parts {
       findCertainty: (resource) => rows.all.get(resource)?.certainty,
       hasListed: () => this.assessor.hasListed || rows.all.size > 0,
       isLockToken: (resource, fingerprint, content) =>
-        this.clients.records.owners.has(fingerprint) ||
-        traces.confirms(resource, fingerprint) ||
-        findTokenProof(holds.familyRecords, resource, content) !== null,
+        traces.confirms(resource, fingerprint) || findTokenProof(holds.familyRecords, resource, content) !== null,
       isClient: (clientId) => this.clients.records.clients.has(clientId),
       listLockFamilies: () => this.failures.attempt("estimates", () => holds.familyRecords.listLocks()) ?? [],
       familyOf: (name) => holds.families.find(name),

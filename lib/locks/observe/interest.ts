@@ -17,8 +17,8 @@ export interface Interest {
   /** Whether any lock was listed since the start. */
   hasListed(): boolean;
   /**
-   * Whether this token is a lock's, according to a client record of the engine, a trace, or the name's *cycles*: it was
-   * repeatedly written with a new token and deleted.
+   * Whether this token is a lock's, according to a trace, or the name's *cycles*: it was repeatedly written with a new
+   * token and deleted.
    */
   isLockToken(resource: string, fingerprint: string, content: KeyContent): boolean;
   /** Whether the engine's client of this ID is known. */

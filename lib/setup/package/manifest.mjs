@@ -9,8 +9,8 @@
  * @returns {Manifest}
  */
 export function consoleManifest(project) {
-  const { name, description, bin, main, types, typesVersions, exports } = project;
-  return { name, description, ...pick(project), ...below("dist/", { bin, main, types, typesVersions, exports }) };
+  const { name, description, bin, main, types, exports } = project;
+  return { name, description, ...pick(project), ...below("dist/", { bin, main, types, exports }) };
 }
 
 /**
@@ -20,10 +20,10 @@ export function consoleManifest(project) {
  * @returns {Manifest}
  */
 export function engineManifest(project) {
-  const { name, main, types, typesVersions, exports } = project;
+  const { name, main, types, exports } = project;
   const description = "Redlock distributed locks on independent Redis or Valkey masters.";
   const dependencies = { ioredis: project.dependencies.ioredis };
-  const paths = below("dist/engine/", { main, types, typesVersions, exports });
+  const paths = below("dist/engine/", { main, types, exports });
   return { name: `${name}-engine`, description, type: "commonjs", ...pick(project), dependencies, ...paths };
 }
 

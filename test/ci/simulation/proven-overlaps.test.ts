@@ -7,9 +7,6 @@ import { Simulation } from "@/test/support/scorecard/simulation";
 import { LOCK } from "@/test/support/scorecard/world";
 
 const NAMES = ["audit", "billing", "export", "import", "mail", "payroll", "report", "sync"].map((job) => `lock:${job}`);
-const SETUPS = [1, 5].flatMap((nodeCount) =>
-  [false, true].map((isReleasedVersion) => ({ nodeCount, isReleasedVersion })),
-);
 
 async function start(nodeCount: number, seed = 1) {
   const simulation = new Simulation({ nodeCount, library: "engine", seed, isReadOnly: seed % 2 === 0 });
@@ -49,37 +46,38 @@ test("an alert says which of its overlaps are only possible", async () => {
   expect(alert?.text).toMatch(/^\W?lock:mail\W?: .*had not released.* \(possible overlap\): /);
 });
 
-test.for(SETUPS)("every overlap that is ever stated as a fact is in the clients' own logs: %o", async (setup) => {
-  let count = 0;
-  for (let seed = 1; seed <= 3; seed += 1) {
-    const { simulation, inventory } = await start(setup.nodeCount, seed);
-    addRandomStory(simulation, seed, setup.isReleasedVersion);
-    const facts = new Map<string, DoubleHolder>();
-    for (let time = 0; time < 60; time += 0.25) {
-      await simulation.advanceTo(time);
-      for (const each of simulation.incidents.list()) if (!isPossibleOverlap(each)) facts.set(each.id, each);
+test.for([1, 5])(
+  "every overlap that is ever stated as a fact is in the clients' own logs: %i nodes",
+  async (nodeCount) => {
+    let count = 0;
+    for (let seed = 1; seed <= 3; seed += 1) {
+      const { simulation, inventory } = await start(nodeCount, seed);
+      addRandomStory(simulation, seed);
+      const facts = new Map<string, DoubleHolder>();
+      for (let time = 0; time < 60; time += 0.25) {
+        await simulation.advanceTo(time);
+        for (const each of simulation.incidents.list()) if (!isPossibleOverlap(each)) facts.set(each.id, each);
+      }
+      inventory.stop();
+      for (const { first, second, cause } of facts.values()) {
+        const logs = simulation.truth.filter(({ token }) =>
+          [first.fingerprint, second.fingerprint].includes(fingerprintOf(token)),
+        );
+        const until = Math.min(...logs.map(({ releasedAt }) => releasedAt ?? Number.POSITIVE_INFINITY));
+        expect(logs).toHaveLength(2);
+        expect(
+          until - Math.max(...logs.map(({ startedAt }) => startedAt)),
+          `seed ${seed}: ${cause.text}`,
+        ).toBeGreaterThan(0);
+      }
+      count += facts.size;
     }
-    inventory.stop();
-    for (const { first, second, cause } of facts.values()) {
-      const logs = simulation.truth.filter(({ token }) =>
-        [first.fingerprint, second.fingerprint].includes(fingerprintOf(token)),
-      );
-      const until = Math.min(...logs.map(({ releasedAt }) => releasedAt ?? Number.POSITIVE_INFINITY));
-      expect(logs).toHaveLength(2);
-      expect(
-        until - Math.max(...logs.map(({ startedAt }) => startedAt)),
-        `seed ${seed}: ${cause.text}`,
-      ).toBeGreaterThan(0);
-    }
-    count += facts.size;
-  }
-  // The inexact times of an engine before 0.3 prove nothing.
-  if (setup.isReleasedVersion) expect(count).toBe(0);
-  else expect(count).toBeGreaterThan(15);
-});
+    expect(count).toBeGreaterThan(15);
+  },
+);
 
 /** Delayed votes, late reports and restarts, among holders that sometimes outlast their TTL. */
-function addRandomStory({ at, worker, restartNodes }: Simulation, seed: number, isReleasedVersion: boolean): void {
+function addRandomStory({ at, worker, restartNodes }: Simulation, seed: number): void {
   const random = new SeededRandom(seed);
   const between = (from: number, to: number): number =>
     Math.round(1000 * (from + (to - from) * random.fraction())) / 1000;
@@ -87,7 +85,6 @@ function addRandomStory({ at, worker, restartNodes }: Simulation, seed: number, 
     for (let index = 0; index < 5; index += 1) {
       const ttl = Math.round(between(4, 20));
       const holder = worker(`${name.slice(5)}-${index}`, {
-        isReleasedVersion,
         reconnectAfter: Math.max(0, between(-1, 1)),
         voteDelay: between(0, ttl / 10),
         reportDelay: () => Math.max(0, between(-2, 1.5)),

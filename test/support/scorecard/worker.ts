@@ -1,4 +1,4 @@
-import { quorumOf, quorumWaitMs } from "@/lib/engine/core";
+import { quorumOf } from "@/lib/engine/core";
 import {
   type ClientInfo,
   type ClientRecord,
@@ -68,8 +68,6 @@ export interface WorkerOptions {
   /** Seconds that the votes on an acquire or a release take to arrive, and that a request or its report is under way. */
   readonly voteDelay?: number;
   readonly reportDelay?: () => number;
-  /** As released engines do, it reports a hold from the start of its attempt to the votes on its release. */
-  readonly isReleasedVersion?: boolean;
   /** The letters of the masters that it is configured with; all by default. */
   readonly masters?: string;
 }
@@ -114,7 +112,6 @@ interface Call {
 
 interface Holding extends Call {
   readonly truth: TrueHold;
-  readonly attemptedAt: number;
   releaseRequestedAt?: number;
 }
 
@@ -305,10 +302,7 @@ export class Worker {
     if (this.#state !== "running" || !this.#isQuorum(free)) return false;
     for (const master of free) master.set(resource, token, 1000 * options.ttl);
     const expiresAt = this.#world.trueTime() + 1000 * options.ttl;
-    // An attempt waits for unreachable nodes, up to the engine's limit.
-    const waitedMs = quorumWaitMs(1000 * options.ttl) - 1000 * (this.#options.voteDelay ?? 0);
-    const attemptedAt = Math.max(call.since, this.#now - waitedMs);
-    this.#delay(this.#options.voteDelay, () => this.#beginHold(call, attemptedAt, expiresAt, free.length));
+    this.#delay(this.#options.voteDelay, () => this.#beginHold(call, expiresAt, free.length));
     return true;
   }
 
@@ -317,7 +311,7 @@ export class Worker {
     else step();
   }
 
-  #beginHold(call: Call, attemptedAt: number, expiresAt: number, keys: number): void {
+  #beginHold(call: Call, expiresAt: number, keys: number): void {
     const { resource, token, options } = call;
     const startedAt = this.#world.trueTime();
     const truth = {
@@ -331,7 +325,7 @@ export class Worker {
       removals: [],
       endedAt: null,
     };
-    const hold = { ...call, since: this.#now, attemptedAt, truth };
+    const hold = { ...call, since: this.#now, truth };
     this.#world.truth.push(truth);
     this.#latestLock = resource;
     this.#holds.set(resource, hold);
@@ -351,13 +345,13 @@ export class Worker {
     for (const master of masters)
       if (options.releasesToTtl === undefined) master.delete(resource);
       else master.set(resource, token, 1000 * options.releasesToTtl);
-    const { voteDelay, isReleasedVersion } = this.#options;
+    const { voteDelay } = this.#options;
     const calledAt = this.#now;
     if (!this.#isQuorum(masters))
       this.#delay(truth.releasedAt < truth.expiresAt ? voteDelay : 0, () =>
         this.#lateReleases.push({
           ...hold,
-          since: isReleasedVersion ? this.#now : calledAt,
+          since: calledAt,
           heldMs: Math.round(calledAt - hold.since),
         }),
       );
@@ -468,11 +462,12 @@ export class Worker {
       intent: options.intent ?? null,
     });
     const msAgo = (time: number): number => Math.round(this.#now - time);
-    const hasExactTimes = this.#options.isReleasedVersion ? undefined : true;
     const holds = select(this.#holds).map((hold) => ({
       ...toEntry(hold),
       fingerprint: fingerprintOf(hold.token),
-      heldMs: msAgo(hasExactTimes ? hold.since : hold.attemptedAt),
+      heldMs: msAgo(hold.since),
+      // Claims no validity, so that the stories test what the console reads from the nodes.
+      validMs: 0,
       canRequestRelease: hold.options.onReleaseRequest !== undefined,
       releaseRequestedMsAgo: hold.releaseRequestedAt === undefined ? null : msAgo(hold.releaseRequestedAt),
     }));
@@ -488,18 +483,15 @@ export class Worker {
         ...toEntry(call),
         fingerprint: fingerprintOf(call.token),
         releasedMsAgo: msAgo(call.since),
-        heldMs: hasExactTimes && call.heldMs,
+        heldMs: call.heldMs,
       }));
     const ids = [...this.#subscribers.keys()].flatMap(({ isUp, runId }) => (isUp && runId) || []);
-    const serverLists = hasExactTimes && [
-      { database: 0, count: this.#world.masters.length, ids, latest: this.#latestLock },
-    ];
+    const serverLists = [{ database: 0, count: this.#world.masters.length, ids, latest: this.#latestLock }];
     return {
       keyspaces,
       holds,
       waits,
       lateReleases,
-      hasExactTimes,
       serverLists,
       holdCount: holds.length,
       waitCount: waits.length,

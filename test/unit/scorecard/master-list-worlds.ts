@@ -14,9 +14,9 @@ function holdApart({ worker }: Simulation, one?: string, other?: string) {
   ] as const;
 }
 
-function holdTwice({ at, worker }: Simulation, isReleasedVersion = false): void {
-  worker("old", { masters: "abc", isReleasedVersion }).acquire(LOCK, { ...RENEWING, releaseAfter: 25 });
-  at(5, () => worker("new", { masters: "cde", isReleasedVersion }).acquire(LOCK, { ...RENEWING, releaseAfter: 20 }));
+function holdTwice({ at, worker }: Simulation): void {
+  worker("old", { masters: "abc" }).acquire(LOCK, { ...RENEWING, releaseAfter: 25 });
+  at(5, () => worker("new", { masters: "cde" }).acquire(LOCK, { ...RENEWING, releaseAfter: 20 }));
 }
 
 const NO_LIST_ISSUE = { evidence: QUIET.evidence, locks: [LOCK, "lock:orders:2"], incidents: [] } as const;
@@ -27,7 +27,7 @@ export const MASTER_LIST_WORLDS: readonly World[] = [
     name: "two clients that report one lock on different masters are critical, and one alert",
     only: ENGINE,
     lateStart: 7,
-    story: (simulation) => holdTwice(simulation),
+    story: holdTwice,
     expected: [
       {
         during: [10, 24],
@@ -112,8 +112,8 @@ export const MASTER_LIST_WORLDS: readonly World[] = [
   {
     row: 60,
     name: "a minority's token that is renewed three times beside a quorum is a possible overlap, without an alert",
-    only: FIVE,
-    story: (simulation) => holdTwice(simulation, true),
+    only: { ...FIVE, library: "unidentified" },
+    story: holdTwice,
     expected: [
       { during: [6, 10], evidence: { two_holders: false }, incidents: [] },
       { during: [13, 24], issues: ["warning two_holders"], advice: "investigate", alerts: [] },

@@ -17,7 +17,7 @@ import { nextToken } from "../system";
 import type { IdentityHost } from "./host";
 import { SHORT_TTL_MS_MAX } from "./presence";
 import { findPresences, ProcessClient } from "./process-client";
-import { isClientId, ownerKey, parseRecord, parseToken, RECORD_LENGTH_MAX, recordKey, tokenPrefix } from "./protocol";
+import { parseRecord, parseToken, RECORD_LENGTH_MAX, recordKey, tokenPrefix } from "./protocol";
 import { addUnreleasedLock, removeUnreleasedLock } from "./unreleased-locks";
 
 const READ_TIMEOUT_MS = 500;
@@ -88,11 +88,9 @@ export class EngineIdentity implements Identity {
     nodes: readonly LockNode[],
   ): Promise<HolderClient | null> {
     const hosts = nodes.filter((node) => node.status?.().isVoting).flatMap((node) => findPresences(node)?.host ?? []);
-    const [tokens, owners] = await Promise.all([readAll(hosts, resource), readAll(hosts, ownerKey(fingerprint))]);
-    // A node has missed a takeover, and it is not known which.
-    if (new Set(owners).size > 1) return null;
-    const id = owners[0] ?? parseToken(tokens.find((token) => fingerprintOf(token) === fingerprint) ?? "")?.clientId;
-    if (!isClientId(id)) return null;
+    const tokens = await readAll(hosts, resource);
+    const id = parseToken(tokens.find((token) => fingerprintOf(token) === fingerprint) ?? "")?.clientId;
+    if (id === undefined) return null;
     const [record] = (await readAll(hosts, recordKey(id))).flatMap((json) => parseRecord(json, id) ?? []);
     return record === undefined ? null : { id, name: record.name, host: record.host, pid: record.pid };
   }

@@ -155,7 +155,8 @@ export class ProcessClient {
     return outcomes.includes("requested") ? "requested" : (outcomes[0] ?? "not_held");
   }
 
-  #report(id: string, server: string, resource: string | undefined): ClientReport {
+  /** A console of 0.14 proves overlaps only from reports that have `hasExactTimes`. */
+  #report(id: string, server: string, resource: string | undefined): ClientReport & { hasExactTimes: true } {
     const engines = this.#listEngines();
     const holds = engines.flatMap((engine) => locate(engine.holds(), server, resource));
     const waits = engines.flatMap((engine) => locate(engine.waits(), server, resource));

@@ -25,11 +25,6 @@ export function recordKey(clientId: string): string {
   return `redlock:{guard}:client:${clientId}`;
 }
 
-/** A string with the ID of the client that took a lock over. It overrides the ID and the intent in the token. */
-export function ownerKey(fingerprint: string): string {
-  return `redlock:{guard}:owner:${fingerprint}`;
-}
-
 export function clientChannel(clientId: string): string {
   return `${HANDED_CHANNEL}:client:${clientId}`;
 }
@@ -101,8 +96,8 @@ export interface ReportedCall {
 export interface ReportedHold extends ReportedCall {
   readonly fingerprint: string;
   readonly heldMs: number;
-  /** What remains of its validity. Earlier versions leave it out. */
-  readonly validMs?: number | undefined;
+  /** What remains of its validity. */
+  readonly validMs: number;
   readonly canRequestRelease: boolean;
   readonly releaseRequestedMsAgo: number | null;
 }
@@ -116,8 +111,8 @@ export interface ReportedWait extends ReportedCall {
 export interface ReportedLateRelease extends ReportedCall {
   readonly fingerprint: string;
   readonly releasedMsAgo: number;
-  /** Until the release. Earlier versions leave it out. */
-  readonly heldMs?: number | undefined;
+  /** From the grant to the call of `release`. */
+  readonly heldMs: number;
 }
 
 /** The masters that one engine is configured with, whether or not it reaches them. */
@@ -141,12 +136,10 @@ export interface ClientReport {
   readonly keyspaces: readonly Keyspace[];
   readonly holds: readonly ReportedHold[];
   readonly waits: readonly ReportedWait[];
-  /** Those of the last 90 seconds; the newest if there are too many. Earlier clients leave it out. */
-  readonly lateReleases?: readonly ReportedLateRelease[];
-  /** Holds count from the grant to the call of `release`. Earlier versions leave it out, and include the votes on both. */
-  readonly hasExactTimes?: boolean | undefined;
-  /** Of its engines that use this server. Earlier versions leave it out. */
-  readonly serverLists?: readonly ServerList[] | undefined;
+  /** Those of the last 90 seconds; the newest if there are too many. */
+  readonly lateReleases: readonly ReportedLateRelease[];
+  /** Of its engines that use this server. */
+  readonly serverLists: readonly ServerList[];
   /** Totals, which exceed the lengths of truncated lists. */
   readonly holdCount: number;
   readonly waitCount: number;
@@ -247,7 +240,7 @@ const HOLD = object<ReportedHold>({
   ...CALL,
   fingerprint: isFingerprint,
   heldMs: isCount,
-  validMs: optional(isCount),
+  validMs: isCount,
   canRequestRelease: isBoolean,
   releaseRequestedMsAgo: nullable(isCount),
 });
@@ -260,28 +253,18 @@ const REPLIES = [
     keyspaces: list(object<Keyspace>({ database: isCount, keyPrefix: isKey }), ENTRIES_MAX),
     holds: list(HOLD, ENTRIES_MAX),
     waits: list(object<ReportedWait>({ ...CALL, waitingMs: isCount, isFair: isBoolean }), ENTRIES_MAX),
-    hasExactTimes: optional(isBoolean),
-    serverLists: optional(
-      list(
-        object<ServerList>({
-          database: isCount,
-          count: isCount,
-          ids: list(isText, ENTRIES_MAX),
-          latest: optional(isText),
-        }),
-        ENTRIES_MAX,
-      ),
+    serverLists: list(
+      object<ServerList>({
+        database: isCount,
+        count: isCount,
+        ids: list(isText, ENTRIES_MAX),
+        latest: optional(isText),
+      }),
+      ENTRIES_MAX,
     ),
-    lateReleases: optional(
-      list(
-        object<ReportedLateRelease>({
-          ...CALL,
-          fingerprint: isFingerprint,
-          releasedMsAgo: isCount,
-          heldMs: optional(isCount),
-        }),
-        ENTRIES_MAX,
-      ),
+    lateReleases: list(
+      object<ReportedLateRelease>({ ...CALL, fingerprint: isFingerprint, releasedMsAgo: isCount, heldMs: isCount }),
+      ENTRIES_MAX,
     ),
     holdCount: isCount,
     waitCount: isCount,

@@ -17,13 +17,12 @@ export function toListedLocks(rows: LockRows): ListedLocks {
   return {
     all: rows.all,
     find: (resource) => rows.find(resource),
-    selectToCompare: (clients, { hasNewClient, hasNewOwner }, turn) =>
+    selectToCompare: (clients, hasNewClient, turn) =>
       joinRows(
         rows.groups.list().map((group) => {
           const { first } = group;
-          // A new *owner* is a client that took over a lock from another one, so it can concern any group.
           // `hasActivity` means that a client reports holding the lock or waiting for it.
-          const mayHaveNewClient = hasNewOwner || (hasNewClient && isUnidentified(first));
+          const mayHaveNewClient = hasNewClient && isUnidentified(first);
           if (mayHaveNewClient || first.hasActivity || !first.hasSameClients(clients)) return group;
           return { rows: first.client === null ? [] : rotate(group.rows, turn, COMPARED_MAX) };
         }),

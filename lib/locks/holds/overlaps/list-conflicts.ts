@@ -159,7 +159,7 @@ function toRecord(resource: string, { client, hold }: { readonly client: Client;
     client: identify(client),
     isStartExact: true,
     firstSeenAt: hold.firstReportedAt,
-    expiresAt: hold.reportedAt + (hold.validMs ?? 0),
+    expiresAt: hold.reportedAt + hold.validMs,
     provenFrom: hold.startedAt,
     provenUntil: hold.askedAt,
   };

@@ -14,13 +14,6 @@ export interface ListedLock {
   hasSameClients(clients: ClientDirectory): boolean;
 }
 
-/** What has changed in the clients' records since the last poll. */
-export interface RecordChanges {
-  readonly hasNewClient: boolean;
-  /** A lock was found to be taken over by a client other than the one that its token names. */
-  readonly hasNewOwner: boolean;
-}
-
 /** The locks that the registry looks at. There can be a hundred thousand, so the list selects those that matter. */
 export interface ListedLocks {
   readonly all: ReadonlyMap<string, ListedLock>;
@@ -28,8 +21,9 @@ export interface ListedLocks {
   find(resource: string): ListedLock | undefined;
   /**
    * Selects the locks whose clients may have changed, plus a sample of each client's locks that rotates with `turn`.
+   * @param hasNewClient a client has become known since the last call
    */
-  selectToCompare(clients: ClientDirectory, news: RecordChanges, turn: number): readonly ListedLock[];
+  selectToCompare(clients: ClientDirectory, hasNewClient: boolean, turn: number): readonly ListedLock[];
   /** The next lock whose token may name a client that is not known. */
   takeUnidentified(now: number, matches: (lock: ListedLock) => boolean): ListedLock | undefined;
 }

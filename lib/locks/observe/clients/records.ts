@@ -1,13 +1,5 @@
 import { setBounded } from "@/lib/contract";
-import {
-  type ClientInfo,
-  INDEX_KEY,
-  isClientId,
-  ownerKey,
-  parseRecord,
-  RECORD_LENGTH_MAX,
-  recordKey,
-} from "@/lib/engine/redis";
+import { type ClientInfo, INDEX_KEY, isClientId, parseRecord, RECORD_LENGTH_MAX, recordKey } from "@/lib/engine/redis";
 import { type ClientAccess, INDEX_ENTRIES_MAX, type Master } from "@/lib/masters";
 import { Client } from "./client";
 
@@ -19,32 +11,24 @@ const PREFIX_LENGTH_MAX = 64;
 export type ClientNode = Master & { readonly clients: ClientAccess };
 
 /**
- * Finds the *clients*, the processes that use this project's engine, from three kinds of keys that they store on the
+ * Finds the *clients*, the processes that use this project's engine, from two kinds of keys that they store on the
  * nodes. Each key begins with the application's *key prefix*, if it has one, followed by `redlock:{guard}:`.
  *
  * - record: describes one client
  * - index: a sorted set of client IDs, whose score is the time at which that client's record expires
- * - owner key: names the client that took a lock over from the client that its token names
  */
 export class ClientRecords {
   readonly clients = new Map<string, Client>();
-  /** The ID of the client that took over a lock from the one that its token names, by fingerprint. */
-  readonly owners = new Map<string, string>();
   /** There may be more clients than are known. */
   isTruncated = false;
-  /**
-   * Set when a client or an owner was added, so locks may have another holder than their rows show. `ClientRegistry`
-   * resets both.
-   */
+  /** Set when a client was added, so locks may have another holder than their rows show. `ClientRegistry` resets it. */
   hasNewClient = false;
-  hasNewOwner = false;
   readonly #nodes: readonly ClientNode[];
   readonly #wallClock: () => number;
   /** Key prefixes that have an index. */
   readonly #prefixes = new Set<string>([""]);
-  /** Keys still to be read: the key prefix by client ID, and by fingerprint. */
+  /** Records still to be read: the key prefix by client ID. */
   readonly #unreadRecords = new Map<string, string>();
-  readonly #unreadOwners = new Map<string, string>();
   /** Scores of index entries, by node and client. An entry without a record is read again only when its score changes. */
   readonly #triedScores = new Map<string, number>();
 
@@ -58,12 +42,7 @@ export class ClientRecords {
     if (key.endsWith(INDEX_KEY)) this.#notePrefix(key.slice(0, -INDEX_KEY.length));
     if (!key.includes("{guard}")) return;
     const name = key.slice(key.lastIndexOf(":") + 1);
-    if (key.endsWith(ownerKey(name))) this.wantOwner(name, key.slice(0, -ownerKey(name).length));
-    else if (key.endsWith(recordKey(name))) this.#wantRecord(name, key.slice(0, -recordKey(name).length));
-  }
-
-  wantOwner(fingerprint: string, keyPrefix: string): void {
-    setBounded(this.#unreadOwners, fingerprint, keyPrefix, CLIENTS_MAX);
+    if (key.endsWith(recordKey(name))) this.#wantRecord(name, key.slice(0, -recordKey(name).length));
   }
 
   /** The client of this ID, added if it is new. Null when there is no room. */
@@ -75,7 +54,6 @@ export class ClientRecords {
     const client = new Client(info, keyPrefix, this.#wallClock);
     this.clients.set(info.id, client);
     this.hasNewClient = true;
-    this.hasNewOwner ||= [...this.owners.values()].includes(info.id);
     this.#notePrefix(keyPrefix);
     return client;
   }
@@ -101,25 +79,25 @@ export class ClientRecords {
   }
 
   get hasUnread(): boolean {
-    return this.#unreadOwners.size + this.#unreadRecords.size > 0;
+    return this.#unreadRecords.size > 0;
   }
 
-  async readUnread(): Promise<void> {
-    await this.#readOwners(drain(this.#unreadOwners));
-    await this.#readRecords(drain(this.#unreadRecords));
+  readUnread(): Promise<void> {
+    const wanted = [...this.#unreadRecords];
+    this.#unreadRecords.clear();
+    return this.#readRecords(wanted);
   }
 
-  /** Reads the keys that name the holder of one lock. An unknown client's key prefix is tried at each separator of the lock's name. */
-  async lookUp(resource: string, fingerprint: string, clientId: string | undefined): Promise<void> {
-    const isNew = clientId !== undefined && !this.clients.has(clientId);
-    const listKnown = (): string[] => [...this.#prefixes].filter((prefix) => resource.startsWith(prefix));
-    if (isNew) await this.#readRecords(listKnown().map((prefix) => [clientId, prefix]));
-    if (isNew && !this.clients.has(clientId)) {
-      const separators = [...resource.slice(0, PREFIX_LENGTH_MAX).matchAll(/[^\p{L}\d]/gu)];
-      await this.#readRecords(separators.map(({ index }) => [clientId, resource.slice(0, index + 1)]));
-    }
-    await this.#readOwners(listKnown().map((prefix) => [fingerprint, prefix]));
-    await this.#readRecords(drain(this.#unreadRecords));
+  /** Reads the record of the client that a lock's token names. An unknown key prefix is tried at each separator of the lock's name. */
+  async lookUp(resource: string, clientId: string | undefined): Promise<void> {
+    // A scan may have shown the record under a prefix that cannot be guessed.
+    await this.readUnread();
+    if (clientId === undefined || this.clients.has(clientId)) return;
+    const known = [...this.#prefixes].filter((prefix) => resource.startsWith(prefix));
+    await this.#readRecords(known.map((prefix) => [clientId, prefix]));
+    if (this.clients.has(clientId)) return;
+    const separators = [...resource.slice(0, PREFIX_LENGTH_MAX).matchAll(/[^\p{L}\d]/gu)];
+    await this.#readRecords(separators.map(({ index }) => [clientId, resource.slice(0, index + 1)]));
   }
 
   reread(clients: readonly Client[]): Promise<void> {
@@ -147,21 +125,6 @@ export class ClientRecords {
     await Promise.all(this.#nodes.map(read));
   }
 
-  async #readOwners(wanted: readonly (readonly [fingerprint: string, prefix: string])[]): Promise<void> {
-    const keys = wanted.map(([fingerprint, prefix]) => prefix + ownerKey(fingerprint));
-    const replies = await Promise.all(this.#nodes.map((node) => node.clients.readStrings(keys)));
-    for (const [index, [fingerprint, prefix]] of wanted.entries()) {
-      // A node that missed the last takeover still names the owner before it.
-      const ids = replies.map((values) => values[index]).filter(isClientId);
-      const count = (id: string): number => ids.filter((other) => other === id).length;
-      const [owner] = [...ids].sort((a, b) => count(b) - count(a));
-      if (owner === undefined) continue;
-      this.hasNewOwner ||= this.owners.get(fingerprint) !== owner;
-      setBounded(this.owners, fingerprint, owner, CLIENTS_MAX);
-      this.#wantRecord(owner, prefix);
-    }
-  }
-
   #wantRecord(id: string, keyPrefix: string): void {
     if (isClientId(id) && !this.clients.has(id)) setBounded(this.#unreadRecords, id, keyPrefix, CLIENTS_MAX);
   }
@@ -176,10 +139,4 @@ export class ClientRecords {
     }
     return false;
   }
-}
-
-function drain(map: Map<string, string>): [string, string][] {
-  const entries = [...map];
-  map.clear();
-  return entries;
 }

@@ -1,8 +1,8 @@
 // Finds which client holds or waits for each listed lock, and whether that client still responds. A *client* is a
 // process that uses this project's engine. It stores a *record* on the nodes and subscribes to a channel, and is
 // *absent* while no node shows that subscription. In a *roll call*, the console asks all clients for a *report* of
-// their holds and waits. A token's *tag* names the client that acquired the lock; after a takeover, an *owner* key
-// names the new holder. A client's `baselines` are its keys as read after it became absent, kept to detect renewals.
+// their holds and waits. A token's *tag* names the client that acquired the lock, or took it over. A client's
+// `baselines` are its keys as read after it became absent, kept to detect renewals.
 
 import {
   append,
@@ -40,7 +40,7 @@ const SLOW_POLLS = 10;
 const LONG_ABSENT_MS = 3000;
 /** How long a one-shot command waits for a status. */
 const DECIDE_MS_MAX = 4000;
-/** The most locks, and the most owner keys, that one poll reads. It also bounds `#lookups`. */
+/** The most locks that one poll reads. It also bounds `#lookups`. */
 const LOCK_READS_MAX = 200;
 
 /**
@@ -92,8 +92,6 @@ export class ClientRegistry implements ClientDirectory {
   #waiters = new Map<string, { readonly client: Client; readonly wait: ReportedWait }[]>();
   /** Locks that every poll checks: their rows are outdated, or they have changed during their holder's absence. */
   readonly #suspects = new Set<string>();
-  /** The names of the locks that have an entry in `records.owners`, as `#pruneOwners` last found them. */
-  #takenOver: readonly string[] = [];
   /** Recent lookups of single locks, shared by all pages that show them. */
   readonly #lookups = new Map<string, { readonly at: number; readonly done: Promise<void> }>();
   /** Since when the connection to each node is unbroken. */
@@ -243,7 +241,7 @@ export class ClientRegistry implements ClientDirectory {
     if (now - reportedAt < 2 * POLL_EVERY_MS) return;
     const recent = this.#lookups.get(fingerprint + resource);
     if (recent !== undefined && now - recent.at < POLL_EVERY_MS) return recent.done;
-    const done = this.records.lookUp(resource, fingerprint, findTag(fingerprint, states)?.clientId).then(async () => {
+    const done = this.records.lookUp(resource, findTag(fingerprint, states)?.clientId).then(async () => {
       const client = this.#find(fingerprint, states);
       const mayReply = client !== undefined && (client.isUndecided || client.view.status === "responsive");
       if (mayReply) await this.#messenger.send(client.info.id, { kind: "report", resource });
@@ -308,7 +306,6 @@ export class ClientRegistry implements ClientDirectory {
     const { records } = this;
     const startedAt = this.#setup.clock.now();
     const isThorough = this.#polls % SLOW_POLLS === 0;
-    if (isThorough) this.#pruneOwners();
     for (const node of this.#nodes) this.#noteConnection(node);
     for (const client of records.clients.values()) client.followWallClock(startedAt);
     // Through its async context, a lookup's promise keeps the whole HTTP request that started it.
@@ -355,24 +352,6 @@ export class ClientRegistry implements ClientDirectory {
   }
 
   /**
-   * Removes the owners of locks that are no longer listed. Fingerprints are short, so an old entry could match another
-   * lock.
-   */
-  #pruneOwners(): void {
-    const { owners } = this.records;
-    const rows = this.#setup.locks.all;
-    // A command that reads a single lock has no rows.
-    if (owners.size === 0 || rows.size === 0) return;
-    const known = new Set(this.#takenOver.map((resource) => rows.get(resource)?.fingerprint));
-    if ([...owners.keys()].every((fingerprint) => known.has(fingerprint))) return;
-    const unused = new Set(owners.keys());
-    this.#takenOver = [...rows.values()]
-      .filter((row) => unused.delete(row.fingerprint ?? ""))
-      .map((row) => row.resource);
-    for (const fingerprint of unused) owners.delete(fingerprint);
-  }
-
-  /**
    * Looks for the client of one unidentified lock, since key patterns can hide a client's key prefix from the scan. It
    * tries only one lock at a time, because most have random tokens that name no client.
    */
@@ -380,31 +359,21 @@ export class ClientRegistry implements ClientDirectory {
     const { locks, clock } = this.#setup;
     const row = locks.takeUnidentified(clock.now(), ({ fingerprint, states }) => !this.#find(fingerprint, states));
     if (row?.fingerprint == null) return;
-    await this.records.lookUp(row.resource, row.fingerprint, findTag(row.fingerprint, row.states)?.clientId);
+    await this.records.lookUp(row.resource, findTag(row.fingerprint, row.states)?.clientId);
     if (!this.#find(row.fingerprint, row.states)) this.#nextPrefixPoll = this.#polls + SLOW_POLLS;
   }
 
   /**
-   * Finds the locks whose holder may differ from the client that their token names. It collects two lists, and then
-   * reads up to `LOCK_READS_MAX` entries of each:
-   *
-   * - `doubtful`: locks that may have been taken over, so their owner keys are read. Either a client reports a lock
-   *   that is attributed to someone else, or the attributed client does not confirm it.
-   * - `unread`: locks of absent clients that still lack a baseline, so their keys are read. A renewal after the
-   *   baseline shows that someone still holds the lock, and sets `isRenewedWhileAbsent`.
+   * Finds out whether the locks of absent clients are still renewed. It reads the keys of up to `LOCK_READS_MAX` such
+   * locks that lack a baseline. A renewal after the baseline shows that someone still holds the lock, and sets
+   * `isRenewedWhileAbsent`.
    */
   async #checkLocks(): Promise<void> {
     const { locks } = this.#setup;
-    const doubtful: [fingerprint: string, keyPrefix: string][] = [];
     for (const client of this.records.clients.values()) {
       if (client.absentSince === null || !client.hasLocks) client.baselines.clear();
       client.hasLocks = false;
       client.isRenewedWhileAbsent = false;
-      for (const { fingerprint, resources } of client.holds.values()) {
-        const row = locks.all.get(resources[0] ?? "");
-        const isOthers = row?.fingerprint === fingerprint && this.#find(fingerprint, row.states) !== client;
-        if (isOthers) doubtful.push([fingerprint, client.keyPrefix]);
-      }
     }
     const unread = new Map<string, { readonly client: Client; readonly fingerprint: string }>();
     await this.#forEachRow((row) => {
@@ -414,8 +383,6 @@ export class ClientRegistry implements ClientDirectory {
       const client = this.#find(fingerprint, states);
       if (client === undefined || fingerprint === null) return;
       client.hasLocks = true;
-      const isConfirmed = client.view.status === "responsive" && client.holds.has(fingerprint);
-      if (!isConfirmed || client.absentSince !== null) doubtful.push([fingerprint, client.keyPrefix]);
       if (client.absentSince === null) return;
       const baseline = client.baselines.get(resource);
       if (baseline?.fingerprint !== fingerprint) {
@@ -425,10 +392,6 @@ export class ClientRegistry implements ClientDirectory {
         this.#suspects.add(resource);
       }
     });
-    // The samples of each client's locks also rotate with `#polls`. At the same pace, some locks would never be
-    // reached.
-    const turn = this.#polls + Math.floor(Math.sqrt(this.#polls));
-    for (const owner of rotate(doubtful, turn, LOCK_READS_MAX)) this.records.wantOwner(...owner);
     await this.records.readUnread();
     if (unread.size === 0) return;
     // Read anew: the mirror may not have seen the client's own last renewal yet.
@@ -510,9 +473,7 @@ export class ClientRegistry implements ClientDirectory {
     client.noteReport(reportedAt);
     const { id, name, host, pid } = client.view;
     const source = { client: { id, name, host, pid }, receivedAt: reportedAt };
-    // Times that include the wait for votes would prove overlaps that did not happen.
-    const isTimed = askedAt !== undefined && report.hasExactTimes === true;
-    client.serverLists = (report.serverLists ?? [])
+    client.serverLists = report.serverLists
       .filter((list) => list.database === database && list.count >= Math.max(1, list.ids.length))
       .slice(0, SERVER_LISTS_MAX)
       .map((list) => ({ ...list, ids: list.ids.map((runId) => this.#nodesByRunId.get(runId) ?? runId).sort() }));
@@ -531,7 +492,7 @@ export class ClientRegistry implements ClientDirectory {
         askedAt: askedAt ?? before?.askedAt ?? null,
       };
       setBounded(client.holds, hold.fingerprint, { ...escapeLabel(hold), ...times }, 2 * ENTRIES_MAX);
-      if (!isTimed) continue;
+      if (askedAt === undefined) continue;
       for (const resource of hold.resources)
         this.#setup.onReport(resource, hold.fingerprint, {
           kind: "claim",
@@ -541,13 +502,13 @@ export class ClientRegistry implements ClientDirectory {
           startedAt: reportedAt - hold.heldMs,
         });
     }
-    for (const release of report.lateReleases ?? []) {
-      if (!isTimed || release.database !== database) continue;
+    for (const release of report.lateReleases) {
+      if (askedAt === undefined || release.database !== database) continue;
       for (const resource of release.resources)
         this.#setup.onReport(resource, release.fingerprint, {
           kind: "late_release",
           ...source,
-          startedAt: reportedAt - release.releasedMsAgo - (release.heldMs ?? 0),
+          startedAt: reportedAt - release.releasedMsAgo - release.heldMs,
           at: askedAt - release.releasedMsAgo,
           latestAt: reportedAt - release.releasedMsAgo,
         });
@@ -589,10 +550,8 @@ export class ClientRegistry implements ClientDirectory {
   /** Visits the locks that clients report or whose clients have changed, and some others of each client in turn. */
   #forEachRow(visit: (row: ListedLock) => void): Promise<void> {
     const { locks, scheduler } = this.#setup;
-    const { hasNewClient, hasNewOwner } = this.records;
+    const selected = locks.selectToCompare(this, this.records.hasNewClient, this.#polls);
     this.records.hasNewClient = false;
-    this.records.hasNewOwner = false;
-    const selected = locks.selectToCompare(this, { hasNewClient, hasNewOwner }, this.#polls);
     const names = new Set([...this.#suspects, ...this.listReported()]);
     for (const { resource } of selected) names.add(resource);
     return scheduler.forEach("background", names, (resource) => {
@@ -603,9 +562,9 @@ export class ClientRegistry implements ClientDirectory {
   }
 
   #find(fingerprint: string | null, states: readonly NodeKeyState[]): Client | undefined {
-    const { clients, owners } = this.records;
+    const { clients } = this.records;
     if (fingerprint === null || clients.size === 0) return undefined;
-    return clients.get(owners.get(fingerprint) ?? findTag(fingerprint, states)?.clientId ?? "");
+    return clients.get(findTag(fingerprint, states)?.clientId ?? "");
   }
 }
 

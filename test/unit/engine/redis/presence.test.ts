@@ -32,10 +32,11 @@ function setUp() {
         label: null,
         intent: null,
         fingerprint: asFingerprint("0123abcd"),
+        heldMs: 5,
       }),
     list: (server = "a", resource?: string) => {
       const reply = client.handle({ kind: "report", id: randomUUID(), resource }, server);
-      return (parseReply(JSON.stringify(reply)) as ClientReport).lateReleases ?? [];
+      return (parseReply(JSON.stringify(reply)) as ClientReport).lateReleases;
     },
     passMinutes: (minutes: number): void => {
       for (let passed = 0; passed < minutes && client.presences.size > 0; passed += 1) {
