@@ -32,7 +32,7 @@ export function linkSignals(sources: readonly AbortSignal[]): LinkedSignal {
       abort(source.reason);
       break;
     }
-    links.set(source, (links.get(source) ?? new Set()).add(abort));
+    links.getOrInsert(source, new Set()).add(abort);
     source.addEventListener("abort", abortLinks);
   }
   return { signal: controller.signal, unlink };

@@ -390,11 +390,10 @@ export class RedlockEngine implements LockOperations {
   }
 
   #engineFor(nodes: readonly LockNode[]): Engine {
-    const known = this.#engines.get(nodes);
-    if (known !== undefined) return known;
-    const engine = { ...this.#engine, ...this.#wrapNodes(nodes, this.#engine.lines) };
-    this.#engines.set(nodes, engine);
-    return engine;
+    return this.#engines.getOrInsertComputed(nodes, () => ({
+      ...this.#engine,
+      ...this.#wrapNodes(nodes, this.#engine.lines),
+    }));
   }
 
   #wrapNodes(

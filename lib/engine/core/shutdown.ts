@@ -19,11 +19,9 @@ export async function endLocks(engine: Engine, scheduleGraceEnd: (end: () => voi
 
   // After `quit`, no release can reach a node.
   const ends = [running.whenEnded(), ...(lines.isClosed ? [] : holdings.map(whenOver))];
-  let cancelGraceEnd = (): void => {};
-  const graceEnd = new Promise<void>((resolve) => {
-    cancelGraceEnd = scheduleGraceEnd(resolve);
-  });
-  await Promise.race([Promise.all(ends), graceEnd]);
+  const graceEnd = Promise.withResolvers<void>();
+  const cancelGraceEnd = scheduleGraceEnd(graceEnd.resolve);
+  await Promise.race([Promise.all(ends), graceEnd.promise]);
   cancelGraceEnd();
 
   for (const holding of cancellations.held()) {

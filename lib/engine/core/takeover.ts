@@ -43,8 +43,7 @@ export async function takeOverLock(
   const fence = transfer.fencingToken ?? null;
   if (fence !== null && !Number.isSafeInteger(fence)) throw new TypeError("fencingToken must be an integer or null");
   const { cancellations, clock, identity, lines, random, timeLimit } = engine;
-  const failed = failedTokens.get(cancellations) ?? new Map<string, readonly Token[]>();
-  failedTokens.set(cancellations, failed);
+  const failed = failedTokens.getOrInsertComputed(cancellations, () => new Map());
 
   for (let attempts = 1; !lines.isShutDown; attempts += 1) {
     const token = identity?.token(identity.intentOf(given.token)) ?? random.token();
@@ -121,17 +120,12 @@ async function giveBack(
   ballots: readonly Ballot<ExtendVote>[],
 ): Promise<void> {
   const won = nodes.filter((_, index) => ballots[index]?.vote.kind === "extended");
-  const answers = won.map(
-    (node) =>
-      new Promise<void>((resolve) => {
-        const finish = (): void => {
-          cancelTimer();
-          resolve();
-        };
-        const cancelTimer = clock.schedule(node.voteMs, finish, true);
-        if (node.send("extend", { ...request, isCancelled: () => false }, { vote: finish }, 0) !== null) finish();
-      }),
-  );
+  const answers = won.map((node) => {
+    const { promise, resolve } = Promise.withResolvers<void>();
+    const cancelTimer = clock.schedule(node.voteMs, resolve, true);
+    if (node.send("extend", { ...request, isCancelled: () => false }, { vote: () => resolve() }, 0) !== null) resolve();
+    return promise.then(cancelTimer);
+  });
   await Promise.all(answers);
 }
 

@@ -49,14 +49,12 @@ export class RunningFunctions {
   /** @param start calls the function, and settles when it has ended and its lock is released */
   add<Result>(holding: Holding, start: () => Promise<Result>): Promise<Result> {
     // Listed before it starts, because the function itself may call `shutdown`.
-    let forget = (): void => {};
-    const ended = new Promise<void>((resolve) => {
-      forget = () => {
-        this.#runs.delete(holding);
-        resolve();
-      };
-    });
-    this.#runs.set(holding, ended);
+    const ended = Promise.withResolvers<void>();
+    this.#runs.set(holding, ended.promise);
+    const forget = (): void => {
+      this.#runs.delete(holding);
+      ended.resolve();
+    };
     const run = start();
     run.then(forget, forget);
     return run;

@@ -32,9 +32,7 @@ let linkCount = 0;
  */
 export function linkTo(client: GivenClient): ClientLink {
   if (typeof client === "string") return new ClientLink(client);
-  const link = links.get(client) ?? new ClientLink(client);
-  links.set(client, link);
-  return link;
+  return links.getOrInsertComputed(client, () => new ClientLink(client));
 }
 
 /** The engine's three sockets for one given client, which all `Redlock` instances share. */
@@ -136,10 +134,9 @@ export class ClientLink {
   }
 
   async #waitForClient(): Promise<boolean> {
-    const ready = new Promise<boolean>((resolve) => {
-      this.#onReady = () => resolve(true);
-    });
-    return (await withinLimit(ready, CLIENT_TIMEOUT_MS)) === true;
+    const { promise, resolve } = Promise.withResolvers<true>();
+    this.#onReady = () => resolve(true);
+    return (await withinLimit(promise, CLIENT_TIMEOUT_MS)) === true;
   }
 
   /** Replaces all sockets, since the address may lead to another server now. */

@@ -98,12 +98,10 @@ export class DatabaseNodes implements NodeGroup {
     this.#databases = this.#selected.map(({ database }) => database);
     const pooled = inBackground(() => findNodes(this.#given, this.#databases, this.#settings));
     const { group } = pooled;
-    const known = this.#memberships.get(group);
-    if (known !== undefined) return known;
-    const observer: NodeObserver = (status) => !this.isClosed && group === this.current && this.#report(status);
-    const membership = { group, observer, leave: pooled.join(observer) };
-    this.#memberships.set(group, membership);
-    return membership;
+    return this.#memberships.getOrInsertComputed(group, () => {
+      const observer: NodeObserver = (status) => !this.isClosed && group === this.current && this.#report(status);
+      return { group, observer, leave: pooled.join(observer) };
+    });
   }
 
   #report({ node, isVoting, condition, faults, quarantinedForMs, warnings = [] }: NodeStatus): void {

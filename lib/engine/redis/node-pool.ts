@@ -29,10 +29,9 @@ export function findNodes(
   const { nodeTimeoutMs, clockErrorMs, coalesce, guard } = settings;
   const key = JSON.stringify([members, nodeTimeoutMs, clockErrorMs, coalesce, guard]);
   const owner = given.find((client) => typeof client !== "string") ?? given;
-  const pool = pools.get(owner) ?? new Map<string, PooledNodes>();
-  const pooled = pool.get(key) ?? new PooledNodes(new ClientNodes(given, databases, settings), () => pool.delete(key));
-  pools.set(owner, pool.set(key, pooled));
-  return pooled;
+  const pool = pools.getOrInsertComputed(owner, () => new Map());
+  const create = () => new PooledNodes(new ClientNodes(given, databases, settings), () => pool.delete(key));
+  return pool.getOrInsertComputed(key, create);
 }
 
 /** Nodes and the instances that use them. An instance that is dropped without `quit()` can be collected. */

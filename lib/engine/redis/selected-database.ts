@@ -22,9 +22,7 @@ const watched = new WeakMap<NodeRedisClient, SelectedDatabase>();
 export function watchDatabase(client: GivenClient): SelectedDatabase {
   if (typeof client === "string") return FIXED;
   if (isIoredis(client)) return client.isCluster ? FIXED : watchIoredis(client);
-  const selected = watched.get(client) ?? new NodeRedisDatabase(client);
-  watched.set(client, selected);
-  return selected;
+  return watched.getOrInsertComputed(client, () => new NodeRedisDatabase(client));
 }
 
 function watchIoredis(client: IoredisClient): SelectedDatabase {

@@ -96,16 +96,12 @@ export class VotingNode extends SendingNode {
   readonly #hasLazyReads: boolean;
   #wasOpen = false;
   #isReadingOnVotes = false;
-  #onFirstOutcome: () => void = () => {};
+  readonly #firstOutcome = Promise.withResolvers<void>();
   /** As `firstContact`, but a handshake that is only slow does not resolve it. */
-  readonly firstOutcome = new Promise<void>((resolve) => {
-    this.#onFirstOutcome = resolve;
-  });
-  #onFirstContact: () => void = () => {};
+  readonly firstOutcome: Promise<void> = this.#firstOutcome.promise;
+  readonly #firstContact = Promise.withResolvers<void>();
   /** Resolves when the first attempt to connect has succeeded or failed. Before that `status()` has no information. */
-  readonly firstContact = new Promise<void>((resolve) => {
-    this.#onFirstContact = resolve;
-  });
+  readonly firstContact: Promise<void> = this.#firstContact.promise;
 
   constructor(options: MasterNodeOptions, losses: Losses = new Losses()) {
     super();
@@ -135,8 +131,8 @@ export class VotingNode extends SendingNode {
         return reply;
       },
       onChange: () => {
-        this.#onFirstContact();
-        if (this.locks.isOpen || this.locks.cause.code !== "silent") this.#onFirstOutcome();
+        this.#firstContact.resolve();
+        if (this.locks.isOpen || this.locks.cause.code !== "silent") this.#firstOutcome.resolve();
         if (this.locks.isOpen) this.#cleanUp.repeatWaiting();
         if (this.locks.isOpen && !this.#wasOpen) this.#onOpen();
         this.health.review();
@@ -284,8 +280,8 @@ export class VotingNode extends SendingNode {
     // Replies come in order, so all others are here when that to PING is.
     if (this.locks.isUsable && this.locks.hasUnanswered) await withinLimit(this.locks.send("PING"), this.limits.voteMs);
     this.#cleanUp.stop();
-    this.#onFirstContact();
-    this.#onFirstOutcome();
+    this.#firstContact.resolve();
+    this.#firstOutcome.resolve();
     await Promise.all([
       this.#sentinels?.close(),
       this.locks.close(),

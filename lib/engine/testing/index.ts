@@ -6,4 +6,4 @@ export { SimulatedNode } from "./simulated-node";
 export { SimulatedServer, type SimulatedServerOptions } from "./simulated-server";
 export { type SimulatedKey, SimulatedStore } from "./simulated-store";
 export { createTestRedlock, type TestRedlock, type TestRedlockOptions } from "./test-redlock";
-export { PausableClock, VirtualClock } from "./virtual-clock";
+export { VirtualClock } from "./virtual-clock";

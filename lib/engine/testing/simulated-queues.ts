@@ -43,9 +43,8 @@ export class SimulatedQueues {
     const known = this.#waiters.get(resource)?.get(waiter);
     if (known !== undefined && known.round > round) return false;
     const place = { since: since ?? known?.since ?? now, round, token, aliveUntil: now + aliveForMs, handOverMs };
-    mapOf(this.#waiters, resource).set(waiter, place);
-    const queue = this.#queues.get(resource) ?? new Set();
-    this.#queues.set(resource, queue.add(waiter));
+    this.#waiters.getOrInsert(resource, new Map()).set(waiter, place);
+    this.#queues.getOrInsert(resource, new Set()).add(waiter);
     return true;
   }
 
@@ -87,10 +86,4 @@ export class SimulatedQueues {
     this.#waiters.clear();
     this.#queues.clear();
   }
-}
-
-function mapOf<Value>(maps: Map<string, Map<string, Value>>, name: string): Map<string, Value> {
-  const map = maps.get(name) ?? new Map<string, Value>();
-  maps.set(name, map);
-  return map;
 }

@@ -10,7 +10,8 @@ import type { PostOptions } from "@/lib/alerts/post";
 import { readEnvironment } from "@/lib/config";
 import { type AlertList, type ClusterNode, codedIdOf } from "@/lib/contract";
 import { Store, type StorePlace } from "@/lib/database";
-import { PausableClock, VirtualClock } from "@/lib/engine/testing";
+import { VirtualClock } from "@/lib/engine/testing";
+import { PausableClock } from "../engine/pausable-clock";
 import { causeOf, clusterNode, clusterOf, NODE_IDS } from "../fakes/view-fixtures";
 
 export const MINUTE_MS = 60_000;

@@ -1,7 +1,7 @@
 // Processes with no option set contend for one lock, while nodes lose their data in every way.
 
 import { type Lock, type LockTransfer, RedlockEngine } from "@/lib/engine/core";
-import { PausableClock, SeededRandom, VirtualClock } from "@/lib/engine/testing";
+import { SeededRandom, VirtualClock } from "@/lib/engine/testing";
 import type { GuardedRequest } from "@/lib/engine/testing/simulated-guard";
 import {
   dependsOnClocks,
@@ -18,6 +18,7 @@ import {
   type TrueProcess,
 } from "./guard-checks";
 import { GuardedServer, RESOURCE, RESTARTS, RecordingNode, type Restart, type TrueVote } from "./guard-nodes";
+import { PausableClock } from "./pausable-clock";
 import { WALL_START_MS } from "./redlock-rig";
 
 const REMOVALS = ["flush", "evict", "delete"] as const;

@@ -1,7 +1,8 @@
 import { asFingerprint, type Lock, nodeId, RedlockEngine } from "@/lib/engine/core";
-import { PausableClock, SeededRandom, type SimulatedNode, SimulatedServer, VirtualClock } from "@/lib/engine/testing";
+import { SeededRandom, type SimulatedNode, SimulatedServer, VirtualClock } from "@/lib/engine/testing";
 import type { ClaimRecord } from "@/lib/lab";
 import { fenceViolations } from "../../tools/fault/fence-checker";
+import { PausableClock } from "./pausable-clock";
 import { WALL_START_MS } from "./redlock-rig";
 import { inflict, overAt, type WorldFault } from "./world-faults";
 

@@ -1,4 +1,5 @@
-import type { PausableClock, SimulatedNode, SimulatedServer } from "@/lib/engine/testing";
+import type { SimulatedNode, SimulatedServer } from "@/lib/engine/testing";
+import type { PausableClock } from "./pausable-clock";
 
 /** One thing that goes wrong. Node and client numbers wrap around. */
 export type WorldFault =

@@ -14,7 +14,7 @@ import {
   replyChannel,
   tokenPrefix,
 } from "@/lib/engine/redis";
-import { PausableClock } from "@/lib/engine/testing";
+import { PausableClock } from "../engine/pausable-clock";
 import type { Removal, SimulatedMaster } from "./simulated-master";
 
 /** The engine's margin between the TTL of a lock and that of its client's record. */

@@ -65,8 +65,7 @@ export class NameLookups {
    */
   request(host: string, options: LookupOptions, node: object, listener: LookupListener): () => void {
     const key = JSON.stringify([host, options.family, options.hints, options.all]);
-    const lookup = this.#lookups.get(key) ?? { host, options, node, listeners: new Set(), startedAt: null };
-    this.#lookups.set(key, lookup);
+    const lookup = this.#lookups.getOrInsert(key, { host, options, node, listeners: new Set(), startedAt: null });
     lookup.listeners.add(listener);
     this.#startDueLookups();
     return () => {

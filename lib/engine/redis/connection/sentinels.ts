@@ -78,11 +78,9 @@ export class Sentinels {
   #confirmedAt = Number.NEGATIVE_INFINITY;
   readonly #sockets = new Set<Socket>();
   #onChange: () => void = () => {};
-  #onFirstReplies: () => void = () => {};
+  readonly #firstReplies = Promise.withResolvers<void>();
   /** Resolves when the master is known, or the Sentinels had their time. */
-  readonly firstReplies = new Promise<void>((resolve) => {
-    this.#onFirstReplies = resolve;
-  });
+  readonly firstReplies: Promise<void> = this.#firstReplies.promise;
 
   constructor(name: string, endpoints: readonly SentinelEndpoint[]) {
     this.name = name;
@@ -115,7 +113,7 @@ export class Sentinels {
     this.#links = this.#endpoints.map(({ address, connect }) => this.#linkTo(address, connect));
     this.#asking = setInterval(() => this.#ask(), ASK_EVERY_MS);
     this.#asking.unref();
-    setTimeout(this.#onFirstReplies, FIRST_REPLIES_MS).unref();
+    setTimeout(this.#firstReplies.resolve, FIRST_REPLIES_MS).unref();
   }
 
   /** @throws Error when no majority names one master */
@@ -155,7 +153,7 @@ export class Sentinels {
     if (this.#asking !== null) clearInterval(this.#asking);
     this.#asking = null;
     for (const stop of this.#stopWatches) stop();
-    this.#onFirstReplies();
+    this.#firstReplies.resolve();
     await Promise.all(this.#links.map(({ connection }) => connection.close()));
   }
 
@@ -257,7 +255,7 @@ export class Sentinels {
     this.#onChange();
     for (const socket of this.#sockets)
       socket.destroy(new CauseError({ code: "failover", text: "its Sentinels report a different master" }));
-    this.#onFirstReplies();
+    this.#firstReplies.resolve();
   }
 
   /** A majority of all Sentinels, also of those that the URL does not name. */

@@ -51,8 +51,7 @@ export class Subscriber {
 
   /** @returns removes the listener */
   subscribe(channel: string, listener: Listener): () => void {
-    const listeners = this.#channels.get(channel) ?? new Set();
-    this.#channels.set(channel, listeners.add(listener));
+    const listeners = this.#channels.getOrInsert(channel, new Set()).add(listener);
     this.#usedAt = performance.now();
     this.#connection ??= this.#open();
     if (!this.#requested.has(channel)) this.#request(channel);

@@ -77,8 +77,7 @@ export class SharedCluster {
   #lastMember: Redis | undefined;
 
   static join(given: Cluster, user: ClusterUser): SharedCluster {
-    const cluster = shared.get(given) ?? new SharedCluster(given);
-    shared.set(given, cluster);
+    const cluster = shared.getOrInsertComputed(given, () => new SharedCluster(given));
     cluster.#users.add(user);
     return cluster;
   }

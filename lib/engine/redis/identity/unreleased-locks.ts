@@ -16,8 +16,7 @@ let sweepSize = SWEEP_SIZE_MIN;
 export function addUnreleasedLock(token: string, ttlMs: number, nodes: readonly LockNode[]): void {
   if (ttlMs <= LINGER_MS) return;
   if (locks.size >= sweepSize) removeExpired();
-  const listId = listIds.get(nodes) ?? Symbol();
-  listIds.set(nodes, listId);
+  const listId = listIds.getOrInsertComputed(nodes, () => Symbol());
   locks.set(token, { listId, expiresAt: Math.max(performance.now() + ttlMs, locks.get(token)?.expiresAt ?? 0) });
 }
 
