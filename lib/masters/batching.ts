@@ -29,9 +29,8 @@ export function batchKeys<Result>(
 
 /** Calls `send` at the end of this turn, in one socket write with the others for this connection. */
 export function sendTogether<Result>(connection: Connection, send: () => Promise<Result>): Promise<Result> {
-  const sends = waitingSends.get(connection) ?? [];
+  const sends = waitingSends.getOrInsert(connection, []);
   if (sends.length === 0) {
-    waitingSends.set(connection, sends);
     atEndOfTurn(() =>
       connection.together(() => {
         for (const each of sends.splice(0)) each();

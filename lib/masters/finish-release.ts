@@ -4,7 +4,7 @@ import type { Bytes, ReleaseRecipe } from "@/lib/masters/layouts";
 import { RELEASE_BY_RECIPE } from "./lua/scripts.generated";
 import type { WaiterAnswer } from "./master";
 import type { Audience } from "./reading/waiter-reader";
-import { recipeInput } from "./scripts";
+import { recipeInput, toBuffer } from "./scripts";
 
 type Step = ReleaseRecipe["steps"][number];
 type Message = Extract<Step, { readonly kind: "publish" | "publish_to_each" }>;
@@ -102,8 +102,4 @@ function describeFault(command: string, fault: Fault): string {
 
 function findFirst(failures: readonly Failure[]): Failure {
   return failures.find((failure) => failure !== null) ?? null;
-}
-
-function toBuffer(bytes: Bytes): Buffer {
-  return Buffer.from(bytes, "latin1");
 }

@@ -125,10 +125,7 @@ export class KeyGuard {
         return connection;
       }
       if (performance.now() >= endsAt || this.#waiting.size >= WAITING_MAX) break;
-      let wake = (): void => {};
-      const woken = new Promise<void>((resolve) => {
-        wake = resolve;
-      });
+      const { promise: woken, resolve: wake } = Promise.withResolvers<void>();
       this.#waiting.add(wake);
       await withinLimit(woken, endsAt - performance.now());
       this.#waiting.delete(wake);

@@ -1,8 +1,12 @@
 import type { ScriptInput } from "@/lib/engine/redis/node-api";
-import type { ReleaseRecipe } from "./layouts";
+import type { Bytes, ReleaseRecipe } from "./layouts";
 
 /** TIME and PTTL are rounded separately, so two readings of one expiry can differ by this much. */
 export const EXPIRY_TOLERANCE_MS = 1;
+
+export function toBuffer(bytes: Bytes): Buffer {
+  return Buffer.from(bytes, "latin1");
+}
 
 /**
  * Encodes a recipe for `lua/release-by-recipe.lua`: the accepted expiry times or `any`, and then each expectation and
@@ -13,5 +17,5 @@ export function recipeInput(recipe: ReleaseRecipe): ScriptInput {
     recipe[list].flatMap(({ kind, ...fields }) => [[list, kind], ...Object.entries(fields)]),
   );
   const words = [recipe.expiresAt?.join() ?? "any", ...pairs.filter(([, value]) => value !== undefined).flat()];
-  return { keys: [Buffer.from(recipe.key, "latin1")], args: words.map((word) => Buffer.from(String(word), "latin1")) };
+  return { keys: [toBuffer(recipe.key)], args: words.map((word) => toBuffer(String(word))) };
 }

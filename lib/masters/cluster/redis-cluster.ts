@@ -91,7 +91,7 @@ export class RedisCluster {
   }
 
   /**
-   * The shard that changes a key, or why nothing can be sent. Unlike ioredis's client, the shard's own connections
+   * The shard that has a key, or why nothing can be sent. Unlike ioredis's client, the shard's own connections
    * tell a command that was not sent from one whose reply was lost.
    */
   async findServer(resource: string): Promise<Member | string> {
@@ -115,10 +115,8 @@ export class RedisCluster {
   }
 
   async readValue(resource: string): Promise<ValueAnswer> {
-    await this.members.ready;
-    const owner = this.findShard(resource);
-    if (owner === undefined) return { kind: "unreachable", reason: "no primary is known for the key's hash slot" };
-    if (owner.outage !== null) return { kind: "unreachable", reason: `shard ${owner.address}: ${owner.outage}` };
+    const owner = await this.findServer(resource);
+    if (typeof owner === "string") return { kind: "unreachable", reason: owner };
     owner.noTouch.request();
     return readValue(this.#router.followRedirections(owner.reads.send), resource);
   }

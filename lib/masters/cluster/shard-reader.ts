@@ -43,8 +43,7 @@ export class ShardReader {
     for (const resource of resources) {
       const owner = this.#members.findOwner(hashSlot(keyArgument(resource)));
       if (owner === undefined || owner.outage !== null) continue;
-      if (!groups.has(owner)) groups.set(owner, []);
-      groups.get(owner)?.push(resource);
+      groups.getOrInsert(owner, []).push(resource);
     }
     const parts = await Promise.all(
       [...groups].map(([owner, keys]) => this.#readShard(owner, (reader) => this.#readKeys(reader, keys, options))),

@@ -1,6 +1,7 @@
 import { type Connection, faultOf, type Reply, UNEXPECTED } from "@/lib/engine/redis/node-api";
 import type { Bytes, WaiterSource } from "@/lib/masters/layouts";
 import { ELEMENT_BYTES_MAX, WAITERS_MAX, type WaiterAnswer } from "../master";
+import { toBuffer } from "../scripts";
 import { KeySizes, LOCK_BYTES_MAX, TRIMMED_BYTES_MAX } from "./key-sizes";
 import { type Ask, NoAnswer, toAsk } from "./no-answer";
 
@@ -32,7 +33,7 @@ export async function readWaiters(
     case "subscribers":
     case "shard_subscribers":
       return countIn(
-        await send("PUBSUB", source.kind === "subscribers" ? "NUMSUB" : "SHARDNUMSUB", bytes(source.channel)),
+        await send("PUBSUB", source.kind === "subscribers" ? "NUMSUB" : "SHARDNUMSUB", toBuffer(source.channel)),
         (value) => (Array.isArray(value) ? Number(value[1]) : Number.NaN),
       );
     case "blocked_clients":
@@ -50,7 +51,7 @@ export async function readWaiters(
 
 /** Reads a queue of waiters. An application's job queue can have the same name, so it is measured first. */
 async function readQueue(ask: Ask, { kind, key: name }: Queue, sizes: KeySizes): Promise<WaiterAnswer> {
-  const key = bytes(name);
+  const key = toBuffer(name);
   const count = await ask(kind === "list" ? "LLEN" : "ZCARD", key);
   if (typeof count !== "number") return UNEXPECTED;
   const memory = count === 0 ? 0 : await sizes.measure(ask, key, WAITERS_MAX);
@@ -76,8 +77,4 @@ function countIn(reply: Reply, read: (value: unknown) => number): WaiterAnswer {
   if (reply.kind !== "answer") return faultOf(reply);
   const count = read(reply.value);
   return Number.isInteger(count) ? { kind: "waiters", count, entries: null, scores: null } : UNEXPECTED;
-}
-
-function bytes(text: string): Buffer {
-  return Buffer.from(text, "latin1");
 }

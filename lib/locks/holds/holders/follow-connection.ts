@@ -189,13 +189,12 @@ const indexes = new WeakMap<ClientList, Map<string, Listed[]>>();
 
 /** @param origin a host, optionally followed by a space and a connection name */
 function listByOrigin(clients: ClientList, origin: string): readonly Listed[] {
-  const index = indexes.get(clients) ?? new Map<string, Listed[]>();
+  const index = indexes.getOrInsertComputed(clients, () => new Map());
   if (index.size === 0)
     for (const address of clients.listAddresses()) {
       const { ageMs = 0, name } = clients.find(address) ?? {};
       append(index, hostOf(address), { address, ageMs });
       if (name) append(index, `${hostOf(address)} ${name}`, { address, ageMs });
     }
-  indexes.set(clients, index);
   return index.get(origin) ?? [];
 }

@@ -37,8 +37,7 @@ export class Holders implements TraceView {
 
   noteEvents(node: string, { keyId, resource, at, events }: KeyEvents): void {
     const { holds, layouts } = this.#setup;
-    const key = this.#byKey.get(keyId) ?? new KeyHolds(resource, layouts);
-    this.#byKey.set(keyId, key);
+    const key = this.#byKey.getOrInsertComputed(keyId, () => new KeyHolds(resource, layouts));
     for (const outcome of key.add(events, at)) {
       if (outcome.kind === "ended") this.#noteEnd(node, resource, outcome);
       else this.#lateReleases.add({ ...outcome, resource, at });

@@ -47,11 +47,7 @@ export class FamilyEstimates {
   }
 
   of(family: FamilyRecord): Estimates {
-    const known = this.#estimates.get(family);
-    if (known !== undefined) return known;
-    const created = createEstimates();
-    this.#estimates.set(family, created);
-    return created;
+    return this.#estimates.getOrInsertComputed(family, createEstimates);
   }
 
   defer(resource: string, holds: readonly InferredHold[]): void {

@@ -10,9 +10,10 @@
 
 import type { LockState, Reading } from "@/lib/contract";
 import { type NodeReading, type Verdict, verdictOf } from "@/lib/engine/core";
-import { REVOKED_LAYOUT_ID, type Recognition, recogniseByAgreement } from "@/lib/masters/layouts";
+import { type Recognition, recogniseByAgreement } from "@/lib/masters/layouts";
 import type { ViewContext } from "../../observe/context";
 import { earliestEnd, HIDDEN_TYPE, type KeyState, LEFT_OUT, type NodeKeyState } from "../../observe/mirror/key-state";
+import { isRevoked } from "../../recognize/proofs";
 import { isEnough, type LockKnowledge, needsMajority } from "./claims";
 
 /** A key as `verdictOf` takes it, at `now`. @param isEnough whether its key, if it has one, holds the lock by itself */
@@ -56,15 +57,12 @@ function verdictAt(states: readonly NodeKeyState[], context: ViewContext, known:
   return verdict.kind === "free" && hasPerhapsVote ? { ...verdict, kind: "leftover" } : verdict;
 }
 
-function isMarker(key: KeyState | null): boolean {
-  return key?.recognition?.id === REVOKED_LAYOUT_ID;
-}
-
 /** A client's token on a lock that also has a revoke's marker. If either may hold the lock, the client counts. */
 function findTokenBesideMarker(states: readonly NodeKeyState[]): string | undefined {
-  if (!states.some(({ key }) => isMarker(key))) return undefined;
+  if (!states.some(isRevoked)) return undefined;
   return (
-    states.find(({ key, silent }) => silent === null && key !== null && !isMarker(key))?.key?.fingerprint ?? undefined
+    states.find(({ key, silent }) => silent === null && key !== null && !isRevoked({ key }))?.key?.fingerprint ??
+    undefined
   );
 }
 
@@ -118,7 +116,7 @@ function recognitionByForm(
     if (key === null || key.recognition === null || key.recognition.counts !== undefined) continue;
     if (key.fingerprint === fingerprint) return key.recognition;
     // A marker says nothing about a client's key beside it.
-    if (!isMarker(key) || findTokenBesideMarker(states) === undefined) anybodys ??= key.recognition;
+    if (!isRevoked({ key }) || findTokenBesideMarker(states) === undefined) anybodys ??= key.recognition;
   }
   if (anybodys !== null) return anybodys;
   // A replica agrees with its master on every key.
