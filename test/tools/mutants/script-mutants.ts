@@ -223,7 +223,7 @@ export const SCRIPT_MUTANTS: readonly ScriptMutant[] = [
   },
   {
     name: "a takeover ignores the grace period",
-    edit: ["engine/redis/lua/includes/extend-keys.lua", "and guard.graceMs then", "and false then"],
+    edit: ["engine/redis/lua/includes/extend-keys.lua", "and guard.graceMs and", "and false and"],
     caughtBy: "a restarted node writes nothing but reclaims in its grace period",
   },
   {
