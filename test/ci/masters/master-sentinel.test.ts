@@ -196,21 +196,18 @@ test("a program that passes Sentinels as its masters can lock after following th
     const mistaken = new Redlock(masters, { retryCount: 0 });
     const error = await mistaken.acquire(["orders:1"], 10_000).catch(String);
     await mistaken.quit();
-    expect(error).toMatch(/replace all Sentinels with one entry.*new Redis\(\{ sentinels, name \}\).*can lose locks/);
+    expect(error).toMatch(/replace all Sentinels with one entry.*sentinel:\/\/HOST:PORT/);
   }
-  const redlock = new Redlock([new Redis({ sentinels: addresses, name: "mymaster" })]);
+  const redlock = new Redlock([urlOf(group)]);
   const lock = await redlock.acquire(["orders:1"], 10_000);
   expect(await master.client.get("orders:1")).toBe(lock.value);
   await redlock.quit();
 });
 
-test("without the restart guard the engine refuses the URL, and names the setting and the wait that follows", async () => {
+test.each(["auto", "full", "off"] as const)("the engine locks through the URL in the guard mode %s", async (mode) => {
   const master = await world.server();
   const url = urlOf(await sentinels.start("mymaster", [master]));
-  expect(() => new Redlock([url])).toThrow(
-    /need the restart guard.*mode: "full", maxTtlMs.*fail for the first maxTtlMs/,
-  );
-  const redlock = new Redlock([url], { guard: { mode: "full", maxTtlMs: TTL_MS }, retryCount: 0 });
+  const redlock = new Redlock([url], { guard: { mode, ...(mode === "full" && { maxTtlMs: TTL_MS }) }, retryCount: 0 });
   await expect.poll(() => redlock.acquire(["orders:1"], TTL_MS), { timeout: 20_000 }).toHaveProperty("value");
   await redlock.quit();
 });

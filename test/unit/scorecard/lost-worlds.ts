@@ -64,7 +64,8 @@ export const LOST_WORLDS: readonly World[] = [
       },
       expected: [
         {
-          during: [13, 28],
+          // After a restart or failover, an engine client first has 3s to reclaim its locks.
+          during: [cause === "flush" ? 13 : 16, 28],
           issues: ["warning lost"],
           lockCount: 2,
           status: "lost",
