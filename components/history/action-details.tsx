@@ -1,20 +1,25 @@
 import type { ReactNode } from "react";
 import { ALL_KEYS, getLockPath, HASHED_NAME_PREFIX, type HistoryEvent, resourceIdOf } from "@/lib/contract";
-import { useAction } from "@/lib/web";
+import { useAction, useServerTime } from "@/lib/web";
+import { UndoButton } from "../locks/actions/undo";
 import { Button } from "../ui/button";
 import { ClockTime } from "../ui/clock-time";
 import { Link } from "../ui/link";
 import { PanelWaiting } from "../ui/panel";
 import { TextWithDurations } from "../ui/time-left";
-import { type AuditField, listAuditFields } from "./audit-fields";
+import { type AuditField, listAuditFields, listRestorable } from "./audit-fields";
 import { useEventFilter } from "./use-event-filter";
 
 type Props = { readonly event: Extract<HistoryEvent, { readonly kind: "action" }> };
 
+/** How long a console keeps a removed value. */
+const UNDO_MS = 3_600_000;
+
 /** What was requested, and what each node replied. */
-export function ActionDetails({ event: { id, action, target, actor } }: Props) {
+export function ActionDetails({ event: { id, at, action, target, actor } }: Props) {
   const { setFilter } = useEventFilter();
   const state = useAction(id);
+  const isRecent = useServerTime((now) => now !== null && now - at < UNDO_MS);
   if (state.kind !== "ready") return <PanelWaiting state={state} what="action" />;
   const { entry, intent } = state.data ?? {};
   const request = listAuditFields(intent?.details);
@@ -29,6 +34,7 @@ export function ActionDetails({ event: { id, action, target, actor } }: Props) {
         <DetailsList title="Result" fields={result.filter((field) => !requested.has(JSON.stringify(field)))} />
       </div>
       <p className="flex flex-wrap items-center gap-x-4 gap-y-2 text-[13px] text-mute">
+        {isRecent && <UndoButton size="small" items={listRestorable(target, entry?.details)} />}
         {isLock && (
           <Link href={getLockPath(resourceIdOf(target))} prefetch={false} className="text-accent underline">
             View lock

@@ -1,4 +1,13 @@
-import { capitalize, escapeInvisible, formatDuration, groupedBy, type HolderClient, readableKey } from "@/lib/contract";
+import {
+  capitalize,
+  escapeInvisible,
+  formatDuration,
+  groupedBy,
+  type HolderClient,
+  readableKey,
+  resourceIdOf,
+} from "@/lib/contract";
+import type { BulkItem } from "@/lib/web";
 import { formatProcess } from "../clients/client-identity";
 
 /** One labelled field of an audit entry. `at` is Unix time in milliseconds. */
@@ -42,6 +51,8 @@ const LABELS: Readonly<Record<string, string>> = {
   waitMs: "Wait timeout",
 };
 
+/** Stored so that an action can be finished or undone. */
+const INTERNAL_FIELDS: readonly string[] = ["records", "undo"];
 const TIME_FIELDS: readonly string[] = ["keyExpiresAt", "newestAt", "oldestAt", "time", "tokenExpiresAt", "until"];
 /** Fields whose values are API codes. All other text may be a user's and is shown unchanged. */
 const CODE_FIELDS: readonly string[] = ["act", "endedBy", "kind", "outcome", "result", "vote"];
@@ -63,10 +74,21 @@ export function listAuditFields(details: unknown): readonly AuditField[] {
   return Object.entries(details).flatMap(([name, value]): AuditField[] => {
     const label = isClient(value) ? "Holder" : formatLabel(name);
     if (/^(token|key)ExpiresAt$/.test(name) && value === null) return [{ kind: "lines", label, lines: ["no TTL"] }];
-    if (value === null || isRepeated(name, details)) return [];
+    if (value === null || INTERNAL_FIELDS.includes(name) || isRepeated(name, details)) return [];
     const at = TIME_FIELDS.includes(name) ? readTime(value) : null;
     return [at === null ? { kind: "lines", label, lines: formatLines(name, value) } : { kind: "time", label, at }];
   });
+}
+
+/** The keys of a removal whose values a console kept for an undo. */
+export function listRestorable(target: string, details: unknown): BulkItem[] {
+  if (!isRecord(details)) return [];
+  const locks = Array.isArray(details.items) ? details.items.filter(isRecord) : [{ ...details, resource: target }];
+  return locks.flatMap(({ resource, fingerprint, undo }: Fields) =>
+    undo === "available" && typeof resource === "string" && typeof fingerprint === "string"
+      ? { id: resourceIdOf(resource), resource, fingerprint }
+      : [],
+  );
 }
 
 /** Whether another field says the same in a more readable form. */

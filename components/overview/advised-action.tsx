@@ -16,7 +16,7 @@ import { getAdvisedLock, getIssueFamily, isAboutConnections } from "./issue-word
 const UNRECOVERED = LOCK_STATUSES.filter((status) => status !== "held" && status !== "at_risk");
 
 /** Opens the dialog for all locks of an issue; the list names only the first few. */
-async function openBulkAction(issue: Issue, verb: RemovalVerb): Promise<void> {
+export async function openBulkAction(issue: Issue, verb: RemovalVerb): Promise<void> {
   const [{ id, locks, search }, family] = [issue, getIssueFamily(issue)];
   if (locks > BULK_ITEMS_MAX) return openMatchesDialog(verb, { q: search, family, preset: "all", sort: "attention" });
   const { items } = await readIssue(id);

@@ -1,16 +1,25 @@
+import type { ReactNode } from "react";
 import {
+  BULK_ITEMS_MAX,
   countOf,
   type Followed,
   formatDuration,
+  getLockPath,
   RESTART_WAITERS,
   resourceIdOf,
   STILL_BLOCKED_LABELS,
 } from "@/lib/contract";
 import { useIssues, useLock } from "@/lib/web";
 import { OldHolderWarning } from "../locks/detail/holder-facts";
+import { ActionButton, listQuickActions } from "../locks/quick-actions";
+import { useBlockedReason } from "../locks/use-blocked-reason";
 import { TimeAgo } from "../ui/clock-time";
+import { PanelLink } from "../ui/panel";
 import { ResourceName } from "../ui/resource-name";
+import { Problem } from "../ui/states";
 import { Hint } from "../ui/tooltip";
+import { useAct } from "../ui/use-act";
+import { openBulkAction } from "./advised-action";
 
 const OLD_HOLDERS = "A holder may consider its revoked lock valid until it expires.";
 
@@ -36,12 +45,7 @@ export function FollowedList({ followed, label = "Follow-up", isInline = false }
             {followedWords(action)}
             {action.reason !== null && <Hint label="Why" text={action.reason} />}
           </p>
-          {action.unfinished !== undefined && (
-            <p className="text-risk">
-              {action.locks > 1 ? `Keys of ${countOf(action.unfinished, "lock")}` : "Its key"} may remain on a node that
-              was missed. Once that node is back, the lock's page can finish it.
-            </p>
-          )}
+          {action.unfinished !== undefined && <Unfinished {...action} />}
           {action.stillBlocked !== undefined && (
             <p className="font-semibold text-risk">
               Clients may still be blocked: {action.stillBlocked.map((kind) => STILL_BLOCKED_LABELS[kind]).join("; ")}.
@@ -66,6 +70,37 @@ function nameAction({ action, unfinished, oldKeysOnly }: Followed): string {
 export function UnfinishedList() {
   const followed = useIssues().data?.followed ?? [];
   return <FollowedList label="Unfinished force-expires" followed={followed.filter(({ unfinished }) => unfinished)} />;
+}
+
+/** Offers to finish a force-expire once a node that it missed shows an old key. */
+function Unfinished({ resource, locks, unfinished = 0 }: Followed): ReactNode {
+  const lock = useLock(resourceIdOf(resource)).data;
+  const issues = useIssues().data?.causes.filter((each) => each.forceExpireUnfinished && each.locks <= BULK_ITEMS_MAX);
+  const blocked = useBlockedReason(resource);
+  const { problem, act } = useAct();
+  const issue =
+    locks > 1
+      ? (issues?.find(({ items }) => items.some((each) => each.resource === resource)) ?? issues?.[0])
+      : undefined;
+  const ofLock = lock?.missedKeys && listQuickActions(lock).find(({ kind }) => kind === "force-expire");
+  const ofIssue = issue && {
+    kind: "force-expire" as const,
+    label: `Finish for ${countOf(issue.locks, "lock")}`,
+    disabledReason: null,
+    open: () => act(() => openBulkAction(issue, "force-expire")),
+  };
+  const finish = ofIssue ?? ofLock;
+  return (
+    <div className="flex flex-wrap items-center gap-x-3 gap-y-1">
+      <p className="text-risk">
+        {locks > 1 ? `Keys of ${countOf(unfinished, "lock")}` : "Its key"} may remain on a node that was missed.
+        {!finish && " Once that node is back, you can finish it here."}
+      </p>
+      {finish && <ActionButton size="small" action={finish} disabledReason={blocked} />}
+      <PanelLink href={getLockPath(resourceIdOf(resource))}>View lock</PanelLink>
+      <Problem text={problem} />
+    </div>
+  );
 }
 
 function RevokedLock({ resource }: { readonly resource: string }) {

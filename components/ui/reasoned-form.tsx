@@ -11,18 +11,21 @@ const REASON_LENGTH_MIN = 3;
 const REASON_LENGTH_MAX = 440;
 const TICKET_LENGTH_MAX = 58;
 
-/** The state of the fields Reason and Ticket. */
+/** The state of the fields Reason and Ticket, and of the typed confirmation. */
 export interface ReasonFields {
   readonly text: string;
   readonly ticket: string;
+  readonly typed: string;
+  readonly setTyped: (typed: string) => void;
   readonly setText: (text: string) => void;
   readonly setTicket: (ticket: string) => void;
 }
 
-export function useReasonFields(): ReasonFields {
-  const [text, setText] = useState("");
+export function useReasonFields(reason = ""): ReasonFields {
+  const [text, setText] = useState(reason);
   const [ticket, setTicket] = useState("");
-  return { text, ticket, setText, setTicket };
+  const [typed, setTyped] = useState("");
+  return { text, ticket, typed, setText, setTicket, setTyped };
 }
 
 type Props = {
@@ -52,9 +55,8 @@ export function ReasonedForm(props: Props) {
   const { confirmation = null, blocked, problem = null, action, onAct, children } = props;
   const { commands, templates = [], hint = "Recorded in the audit log.", retreat = "Cancel" } = props;
   const ownFields = useReasonFields();
-  const { text, ticket, setText, setTicket } = props.fields ?? ownFields;
+  const { text, ticket, typed, setText, setTicket, setTyped } = props.fields ?? ownFields;
   const reason = [text.trim(), ticket.trim()].filter((part) => part !== "").join(", ");
-  const [typed, setTyped] = useState("");
   const isTyped = confirmation === null || typed === confirmation.expected || typed.trim() === confirmation.expected;
   const untyped = isTyped ? null : `type ${confirmation.what} first`;
   const disabledReason =

@@ -1,4 +1,4 @@
-import { type ReactNode, useState } from "react";
+import { type ReactNode, useEffect, useState } from "react";
 import { countOf, type LockStatusKind, mayLackLocks } from "@/lib/contract";
 import { type BulkItem, type RemovalVerb, useCluster } from "@/lib/web";
 import { Button } from "../../ui/button";
@@ -11,7 +11,7 @@ import { useAct } from "../../ui/use-act";
 import { OutdatedValueWarnings } from "../outdated-value";
 import { ActionForm } from "./action-form";
 import { ActionResult } from "./action-result";
-import { ACTIONS, isOverridable, labelKeysPreview } from "./outcomes";
+import { ACTIONS, isStillInUse, labelActivePreview, labelKeysPreview } from "./outcomes";
 import { Progress } from "./progress";
 import { explainWait, listNextTargets } from "./targets";
 import { useActionRun } from "./use-action-run";
@@ -22,6 +22,8 @@ type Props = {
   readonly items: readonly BulkItem[];
   /** If given, a lock with any other status is skipped. */
   readonly statuses?: LockStatusKind[];
+  /** The reason of an earlier attempt. */
+  readonly reason?: string;
   /** Called with the IDs of the locks that a retry would not change. */
   readonly onDone?: ((ids: readonly string[]) => void) | undefined;
   /** The remaining fields are for a dialog about a lock, rather than about a holder. It has no item until a token is chosen. */
@@ -40,15 +42,18 @@ export function ActionDialog(props: Props): ReactNode {
   const items = retry?.of === props.items ? retry.items : props.items;
   const setItems = (next: readonly BulkItem[]): void => setRetry({ of: props.items, items: next });
   const isFinishing = items.some(({ oldKeysOnly }) => oldKeysOnly);
-  // The lock and token of the last attempt, if a check could not tell whether they had a new holder.
-  const [doubted, setDoubted] = useState<BulkItem | null>(null);
+  // The token of a reentrant lock that the last attempt waited for in vain on some node.
+  const [awaited, setAwaited] = useState<string | null>(null);
   const { step, confirm } = useActionRun(verb, items, isFinishing ? undefined : statuses, (reports) => {
     const [report] = reports;
-    setDoubted(reports.length === 1 && report && isOverridable(report) ? report.item : null);
+    setAwaited(reports.length === 1 && report && isStillInUse(report) ? report.item.fingerprint : null);
     const retried = new Set(listNextTargets(verb, reports).retry.map(({ id }) => id));
     onDone?.(reports.flatMap(({ item }) => (retried.has(item.id) ? [] : item.id)));
   });
-  const fields = useReasonFields();
+  const fields = useReasonFields(props.reason);
+  const { setTyped } = fields;
+  // biome-ignore lint/correctness/useExhaustiveDependencies: each new preview needs its own typed confirmation.
+  useEffect(() => setTyped(""), [items, setTyped]);
   const { problem, act } = useAct();
   const only = items.length === 1 ? items[0] : undefined;
   const resource = props.resource ?? only?.resource;
@@ -59,21 +64,19 @@ export function ActionDialog(props: Props): ReactNode {
   const followsHolder = onPreviewCurrentHolder !== undefined && !isFinishing && only?.nodes === undefined;
   const previewAgain = async (item: BulkItem): Promise<void> => {
     const isReplaced = followsHolder && (await onPreviewCurrentHolder());
-    if (step.kind === "preview") setDoubted(step.preview[0]?.isInDoubt ? item : null);
     if (!isReplaced) setItems([item]);
   };
   const latest = (step.kind === "preview" ? step.preview : results)?.[0];
-  const isInDoubt = step.kind === "preview" ? latest?.isInDoubt : doubted !== null;
   const newPreview = (
     <>
       <Problem text={problem} />
       <Button onClick={() => (only ? act(() => previewAgain(only)) : setItems([...items]))}>
-        {only && !isInDoubt && followsHolder ? "Preview current holder" : "Preview again"}
+        {only && followsHolder ? "Preview current holder" : "Preview again"}
       </Button>
     </>
   );
   const hasChanged = only !== undefined && latest?.outcome === "changed";
-  const { finish, retry: retryable, unclear } = listNextTargets(verb, results ?? []);
+  const { finish, retry: retryable, active, unclear } = listNextTargets(verb, results ?? []);
   const cluster = useCluster().data;
   const isProduction = cluster?.environment === "production";
   const isListIncomplete = items.length > 1 && cluster !== undefined && mayLackLocks(cluster);
@@ -111,9 +114,10 @@ export function ActionDialog(props: Props): ReactNode {
           <ActionForm
             verb={verb}
             preview={step.preview}
-            offersOverride={!isFinishing && doubted !== null && doubted.fingerprint === only?.fingerprint}
+            wasRefused={step.wasRefused === true}
+            wasAwaited={!isFinishing && statuses === undefined && awaited === only?.fingerprint}
             fields={fields}
-            newPreview={(only === undefined || isInDoubt || hasChanged) && newPreview}
+            newPreview={(only === undefined || hasChanged) && newPreview}
             alternative={only === props.items[0] && alternative}
             onConfirm={confirm}
           />
@@ -124,6 +128,7 @@ export function ActionDialog(props: Props): ReactNode {
           <ActionResult reports={results} preview={step.kind === "done" ? step.preview : null}>
             {hasChanged && newPreview}
             {retryable.length > 0 && <Button onClick={() => setItems(retryable)}>Preview again</Button>}
+            {active.length > 0 && <Button onClick={() => setItems(active)}>{labelActivePreview(active)}</Button>}
             {finish.length > 0 && (
               <Button disabledReason={explainWait(results, cluster)} onClick={() => setItems(finish)}>
                 Finish force-expire…

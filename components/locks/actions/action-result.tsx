@@ -16,6 +16,7 @@ import { EmergencySteps } from "./emergency-steps";
 import { LocksTable } from "./locks-table";
 import { NodeResults } from "./node-results";
 import { isApplied, listNodes, OUTCOME_LOOKS, resultText, tally } from "./outcomes";
+import { UndoButton } from "./undo";
 
 type Props = {
   readonly reports: readonly BulkReport[];
@@ -25,17 +26,24 @@ type Props = {
   readonly children?: ReactNode;
 };
 
-const UNCHANGED = "Nothing was changed.";
+/** The dialog keeps the scroll position of its form, which would hide the summary. */
+function scrollToTop(summary: HTMLElement | null): void {
+  const dialog = summary?.closest("[role=dialog]");
+  // After the focus has moved to Done.
+  if (dialog) queueMicrotask(() => Object.assign(dialog, { scrollTop: 0 }));
+}
 
 export function ActionResult({ reports, preview, children }: Props): ReactNode {
   const only = reports.length === 1 ? reports[0] : undefined;
   const caveats = listBulkCaveats(reports);
   const isSuccess = reports.every(isComplete) && caveats.length === 0;
   const offers = reports.flatMap(({ emergency }) => emergency ?? []);
+  const restorable = reports.filter(({ answer }) => answer?.undo === "available" && !answer.dryRun);
   const Icon = isSuccess ? CircleCheck : TriangleAlert;
   return (
     <>
       <div
+        ref={scrollToTop}
         role={isSuccess || reports.some(isApplied) ? "status" : "alert"}
         className={`wrap-anywhere grid gap-1 rounded-lg px-3.5 py-3 ${isSuccess ? "bg-ok-soft" : "bg-risk-soft"}`}
       >
@@ -49,7 +57,7 @@ export function ActionResult({ reports, preview, children }: Props): ReactNode {
         ))}
         {!only && offers[0] && <p>{offers[0].refusal}</p>}
         {preview === null
-          ? !only?.reason?.includes(UNCHANGED) && <p>{UNCHANGED}</p>
+          ? !/Nothing was (changed|deleted)/.test(only?.reason ?? "") && <p>Nothing was changed.</p>
           : reports.some(({ outcome }) => outcome === "unknown") && (
               <p>The action may have been applied. Check the audit log before retrying.</p>
             )}
@@ -73,6 +81,7 @@ export function ActionResult({ reports, preview, children }: Props): ReactNode {
         </p>
       )}
       <DialogActions>
+        <UndoButton items={restorable.map(({ item }) => item)} />
         {children}
         <CloseButton look="primary" autoFocus>
           Done

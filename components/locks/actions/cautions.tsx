@@ -7,7 +7,7 @@ import { AWAITING_PREVIEW } from "./outcomes";
 
 type Answer = NonNullable<BulkReport["answer"]>;
 
-/** The warnings that a dialog adds to the situation. It always sends the hold ID, which prevents some. */
+/** The warnings that a dialog adds to the situation. */
 export function listWarnings(answer: Answer): readonly string[] {
   return listUnstatedWarnings(answer).map(({ text }) => text);
 }

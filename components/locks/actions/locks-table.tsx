@@ -1,10 +1,20 @@
-import { listStatements, readableKey } from "@/lib/contract";
+import { useState } from "react";
+import { countOf, listStatements, readableKey } from "@/lib/contract";
 import type { BulkReport } from "@/lib/web";
+import { Button } from "../../ui/button";
 import { Paged } from "../../ui/paged";
 import { ShortName } from "../../ui/short-name";
 import { Cell, ColumnHead, Table } from "../../ui/table";
 import { listWarnings } from "./cautions";
 import { detailOf, isApplied, OUTCOME_LOOKS } from "./outcomes";
+import { needsConsent } from "./use-consent";
+
+/** Gives each row a checkbox. */
+export interface RowChoice {
+  /** The names of the locks that are unchecked. */
+  readonly leftOut: ReadonlySet<string>;
+  readonly onChange: (resource: string, isIncluded: boolean) => void;
+}
 
 type Props = {
   readonly reports: readonly BulkReport[];
@@ -12,6 +22,7 @@ type Props = {
   readonly isPreview?: boolean;
   /** The warnings that are stated above the table. */
   readonly stated?: readonly string[];
+  readonly choice?: RowChoice | undefined;
 };
 
 /** What a row says about its lock. A part that is stated above the table is empty. */
@@ -21,7 +32,6 @@ function describe(report: BulkReport, isPreview: boolean): Facts {
   const situation = report.answer?.situation;
   const look = OUTCOME_LOOKS[report.outcome];
   const facts = { holder: situation?.holder ?? "", detail: detailOf(report) };
-  if (isApplied(report) && report.isInDoubt) return { ...facts, state: "may be a new hold" };
   const labels = isApplied(report) && situation && listStatements(situation).map(({ label }) => label);
   return { ...facts, state: labels ? labels.join(", ") : isPreview ? look.will : look.did };
 }
@@ -29,12 +39,12 @@ function describe(report: BulkReport, isPreview: boolean): Facts {
 function getColor(report: BulkReport, isPreview: boolean): string {
   const situation = report.answer?.situation;
   if (!isApplied(report) || !(isPreview || situation)) return `font-semibold ${OUTCOME_LOOKS[report.outcome].color}`;
-  if (report.isInDoubt) return "font-semibold text-risk";
   return situation?.tone === "danger" ? "font-semibold text-bad" : "";
 }
 
-/** One row for each lock. A preview says once what all of its targets share. */
-export function LocksTable({ reports, isPreview = false, stated = [] }: Props) {
+/** One row for each lock. A preview says once what its targets share. If some rows have a warning, it folds the others. */
+export function LocksTable({ reports, isPreview = false, stated = [], choice }: Props) {
+  const [isUnfolded, setIsUnfolded] = useState(false);
   const caption = isPreview ? "Preview per lock" : "Result per lock";
   const targets = isPreview ? reports.filter(isApplied).map((report) => describe(report, true)) : [];
   const getShared = (part: keyof Facts): string =>
@@ -47,6 +57,11 @@ export function LocksTable({ reports, isPreview = false, stated = [] }: Props) {
     const warnings = all.filter((text) => !stated.includes(text));
     return { report, holder: own("holder"), state: own("state"), detail: own("detail"), warnings };
   });
+  const warned = rows.filter(
+    ({ report, warnings }) =>
+      warnings.length > 0 || !isApplied(report) || needsConsent(report) || report.answer?.situation?.tone === "danger",
+  );
+  const shown = isPreview && !isUnfolded && warned.length > 0 ? warned : rows;
   const hasHolder = rows.some(({ holder }) => holder !== "");
   const hasText = rows.some(({ state, detail, warnings }) => state || detail || warnings.length > 0);
   const skipped = isPreview ? reports.length - targets.length : 0;
@@ -63,7 +78,7 @@ export function LocksTable({ reports, isPreview = false, stated = [] }: Props) {
         tabIndex={0}
         className="max-h-80 min-h-12 overflow-y-auto rounded-lg border border-line text-[13px] leading-[18px] sm:max-h-[clamp(18rem,100dvh-31rem,28rem)] [&_:is(td,th)]:py-0.5 [&_td]:align-top"
       >
-        <Paged items={rows} what="locks">
+        <Paged items={shown} what="locks">
           {(page) => (
             <Table isFixed caption={caption}>
               <thead className="sticky top-0 bg-raised">
@@ -83,7 +98,21 @@ export function LocksTable({ reports, isPreview = false, stated = [] }: Props) {
                       aria-label={readableKey(report.item.resource)}
                       className="px-2.5 text-left align-top font-normal"
                     >
-                      <ShortName name={report.item.resource} />
+                      <div className="flex items-center gap-2">
+                        {choice && (
+                          <input
+                            type="checkbox"
+                            aria-label={`Include ${readableKey(report.item.resource)}`}
+                            checked={isApplied(report) && !choice.leftOut.has(report.item.resource)}
+                            disabled={!isApplied(report)}
+                            onChange={({ target }) => choice.onChange(report.item.resource, target.checked)}
+                            className="my-1 size-4 shrink-0 accent-accent"
+                          />
+                        )}
+                        <div className="min-w-0 flex-1">
+                          <ShortName name={report.item.resource} />
+                        </div>
+                      </div>
                     </th>
                     {hasHolder && (
                       <Cell className="max-sm:hidden">
@@ -108,6 +137,11 @@ export function LocksTable({ reports, isPreview = false, stated = [] }: Props) {
           )}
         </Paged>
       </section>
+      {shown.length < rows.length && (
+        <Button look="link" className="self-start" onClick={() => setIsUnfolded(true)}>
+          Show {countOf(rows.length - shown.length, "other lock")}
+        </Button>
+      )}
     </>
   );
 }

@@ -1,37 +1,49 @@
-import { type ReactNode, useState } from "react";
+import { type ReactNode, useEffect, useEffectEvent, useState } from "react";
 import {
   countOf,
   DEFAULT_STATUSES,
   describeHolds,
   describeOmissions,
+  groupedBy,
   type HolderChoice,
   type HolderGroup,
   type ListFilter,
   type LockStatusKind,
   planMatches,
-  UNVERIFIABLE_RISK,
+  readableKey,
 } from "@/lib/contract";
-import { type MatchesStep, type RemovalVerb, useCluster, useMatchesRun } from "@/lib/web";
+import { type BulkReport, type MatchesStep, type RemovalVerb, useCluster, useMatchesRun } from "@/lib/web";
+import { Button } from "../../ui/button";
 import { Choice } from "../../ui/choice";
 import { Dialog } from "../../ui/dialog";
 import { closeOverlay, openOverlay } from "../../ui/overlay";
+import { Paged } from "../../ui/paged";
 import { ReasonedForm } from "../../ui/reasoned-form";
 import { Problem } from "../../ui/states";
 import { useWarningBeforeLeaving } from "../../ui/use-warning-before-leaving";
 import { useBlockedReason } from "../use-blocked-reason";
-import { BulkPreview } from "./action-form";
+import { ActionDialog } from "./action-dialog";
+import { BulkBody, BulkPreview } from "./action-form";
 import { ActionResult } from "./action-result";
-import { ACTIONS } from "./outcomes";
+import { ACTIONS, labelActivePreview } from "./outcomes";
 import { Progress } from "./progress";
 import { Situation } from "./situation";
+import { listNextTargets } from "./targets";
+import { useConsent } from "./use-consent";
 
 /** Opens the preview of a force-expire or revoke of the locks that match, also beyond the loaded rows. */
-export function openMatchesDialog(verb: RemovalVerb, filter: ListFilter): void {
-  openOverlay(<MatchesDialog verb={verb} filter={filter} />);
+export function openMatchesDialog(verb: RemovalVerb, filter: ListFilter, onDone?: () => void): void {
+  openOverlay(<MatchesDialog verb={verb} filter={filter} onDone={onDone} />);
 }
 
-function MatchesDialog({ verb, filter }: { readonly verb: RemovalVerb; readonly filter: ListFilter }): ReactNode {
+type Props = { readonly verb: RemovalVerb; readonly filter: ListFilter; readonly onDone: (() => void) | undefined };
+
+function MatchesDialog({ verb, filter, onDone }: Props): ReactNode {
   const step = useMatchesRun(verb, filter);
+  const reportDone = useEffectEvent(() => onDone?.());
+  useEffect(() => {
+    if (step.kind === "done") reportDone();
+  }, [step.kind]);
   const { label, description, running } = ACTIONS[verb];
   useWarningBeforeLeaving(step.kind === "running");
   const close = (): unknown => step.kind !== "running" && closeOverlay();
@@ -42,24 +54,54 @@ function MatchesDialog({ verb, filter }: { readonly verb: RemovalVerb; readonly 
         {step.kind === "failed" && <Problem text={step.problem} className="pb-5" />}
         {step.kind === "preview" && <MatchesForm verb={verb} {...step} />}
         {step.kind === "running" && <Progress label={running} {...step} />}
-        {step.kind === "done" && <ActionResult reports={step.reports} preview={step.preview} />}
+        {step.kind === "done" && <MatchesResult verb={verb} {...step} />}
       </div>
     </Dialog>
   );
 }
+
+type ResultProps = Extract<MatchesStep, { kind: "done" }> & { readonly verb: RemovalVerb };
+
+function MatchesResult({ verb, reports, preview, plan, reason }: ResultProps): ReactNode {
+  const { active } = listNextTargets(verb, reports);
+  const retry = (): void =>
+    openOverlay(<ActionDialog verb={verb} items={active} statuses={[...plan.included]} reason={reason} />);
+  return (
+    <ActionResult reports={reports} preview={preview}>
+      {active.length > 0 && <Button onClick={retry}>{labelActivePreview(active)}</Button>}
+    </ActionResult>
+  );
+}
+
+/** The names that the operator has unchecked. */
+function useUnchecked(): readonly [ReadonlySet<string>, (name: string, isIncluded: boolean) => void] {
+  const [names, setNames] = useState<readonly string[]>([]);
+  const change = (name: string, isIncluded: boolean): void =>
+    setNames(isIncluded ? names.filter((each) => each !== name) : [...names, name]);
+  return [new Set(names), change];
+}
+
+const getFamily = ({ answer, item }: BulkReport): string => answer?.family ?? item.resource;
 
 type FormProps = Extract<MatchesStep, { kind: "preview" }> & { readonly verb: RemovalVerb };
 
 function MatchesForm({ verb, preview, confirm }: FormProps): ReactNode {
   const [included, setIncluded] = useState(DEFAULT_STATUSES);
   const [choice, setChoice] = useState<HolderChoice | null>(null);
-  const [includesUnverifiable, setIncludesUnverifiable] = useState(false);
-  const plan = planMatches(preview, included, choice, includesUnverifiable);
-  const { targets, statuses, closed, connected, unverifiable } = plan;
+  const [leftOut, chooseLock] = useUnchecked();
+  const [leftOutFamilies, chooseFamily] = useUnchecked();
+  // `useConsent` leaves out the holds that lack the operator's word.
+  const plan = planMatches(preview, included, choice, { activeHolders: true, areLocks: true });
+  const { statuses, closed, connected } = plan;
+  const planned = plan.targets.flatMap(({ resource }) => preview.dryRuns.get(resource) ?? []);
+  const families = [...groupedBy(planned, getFamily)].sort(([, a], [, b]) => b.length - a.length);
+  const chosen = planned.filter((report) => !leftOutFamilies.has(getFamily(report)));
+  const consent = useConsent(chosen, false);
+  const accepted = new Set(consent.targets.map(({ resource }) => resource));
+  const targets = plan.targets.filter(({ resource }) => accepted.has(resource) && !leftOut.has(resource));
   const choose = (status: LockStatusKind, isOn: boolean): void =>
     setIncluded(isOn ? [...included, status] : included.filter((each) => each !== status));
   const { notes, warnings } = describeOmissions(preview, plan);
-  const reports = targets.flatMap(({ resource }) => preview.dryRuns.get(resource) ?? []);
   const expected = `${useCluster().data?.environment === "production" ? "production " : ""}${targets.length}`;
   const { label, look, reasons } = ACTIONS[verb];
   return (
@@ -69,58 +111,70 @@ function MatchesForm({ verb, preview, confirm }: FormProps): ReactNode {
       action={{ label: targets.length === 0 ? label : `${label} ${targets.length.toLocaleString("en-US")}`, look }}
       templates={reasons}
       commands={[]}
-      onAct={(reason) => confirm(plan, reason)}
+      onAct={(reason) => confirm({ ...plan, targets }, reason)}
     >
-      <p>
-        Only stuck holds are included, unless you choose others. A hold that{" "}
-        {!includesUnverifiable && "begins after this preview, or "}changes to a status that is not included
-        {!includesUnverifiable && ","} is left alone.
-      </p>
-      {statuses.length > 0 && targets.length === 0 && (
-        <p className="font-semibold">No hold is included yet. To {verb} these locks, include them here:</p>
-      )}
-      <fieldset aria-label="Holds to include" className="wrap-anywhere grid gap-3 empty:hidden sm:grid-cols-2">
-        {statuses.map(({ status, isIncluded, ...holds }) => (
-          <Choice
-            key={status}
-            {...describeHolds({ status, ...holds })}
-            isChosen={isIncluded}
-            onChange={(isOn) => choose(status, isOn)}
-          />
-        ))}
-      </fieldset>
-      <HolderChoices
-        kind="closed"
-        group={closed}
-        onChange={(isOn) => setChoice(isOn ? "closed" : null)}
-        onStatus={choose}
-      />
-      <HolderChoices
-        kind="connected"
-        group={connected}
-        onChange={(isOn) => setChoice(isOn ? "connected" : null)}
-        onStatus={choose}
-      />
-      {unverifiable > 0 && (
-        <Choice
-          label={`Skip the check for a new holder (${countOf(unverifiable, "hold")})`}
-          hint={`The console cannot watch these keys. ${UNVERIFIABLE_RISK}`}
-          isChosen={includesUnverifiable}
-          onChange={setIncludesUnverifiable}
+      <BulkBody choices={consent.choices}>
+        <p>
+          Only stuck holds are included, unless you choose others. A hold that changes to a status that is not included
+          is left alone.
+        </p>
+        {statuses.length > 0 && planned.length === 0 && (
+          <p className="font-semibold">No hold is included yet. To {verb} these locks, include them here:</p>
+        )}
+        <fieldset aria-label="Holds to include" className="wrap-anywhere grid gap-3 empty:hidden sm:grid-cols-2">
+          {statuses.map(({ status, isIncluded, ...holds }) => (
+            <Choice
+              key={status}
+              {...describeHolds({ status, ...holds })}
+              isChosen={isIncluded}
+              onChange={(isOn) => choose(status, isOn)}
+            />
+          ))}
+        </fieldset>
+        <HolderChoices
+          kind="closed"
+          group={closed}
+          onChange={(isOn) => setChoice(isOn ? "closed" : null)}
+          onStatus={choose}
         />
-      )}
-      {notes.map((text) => (
-        <p key={text} className="wrap-anywhere">
-          {text}
-        </p>
-      ))}
-      {warnings.map((text) => (
-        <p key={text} className="wrap-anywhere font-semibold text-risk">
-          {text}
-        </p>
-      ))}
-      <Situation reports={reports} />
-      {reports.length > 0 && <BulkPreview preview={reports} />}
+        <HolderChoices
+          kind="connected"
+          group={connected}
+          onChange={(isOn) => setChoice(isOn ? "connected" : null)}
+          onStatus={choose}
+        />
+        {(families.length > 1 || chosen.length < planned.length) && (
+          <fieldset aria-label="Families to include" className="wrap-anywhere rounded-lg border border-line">
+            <Paged items={families} what="families">
+              {(page) => (
+                <div className="grid gap-x-3 gap-y-2 p-3 sm:grid-cols-3">
+                  {page.map(([family, { length }]) => (
+                    <Choice
+                      key={family}
+                      label={readableKey(family)}
+                      hint={countOf(length, "hold")}
+                      isChosen={!leftOutFamilies.has(family)}
+                      onChange={(isOn) => chooseFamily(family, isOn)}
+                    />
+                  ))}
+                </div>
+              )}
+            </Paged>
+          </fieldset>
+        )}
+        {notes.map((text) => (
+          <p key={text} className="wrap-anywhere">
+            {text}
+          </p>
+        ))}
+        {warnings.map((text) => (
+          <p key={text} className="wrap-anywhere font-semibold text-risk">
+            {text}
+          </p>
+        ))}
+        <Situation reports={chosen} />
+        {chosen.length > 0 && <BulkPreview preview={consent.reports} choice={{ leftOut, onChange: chooseLock }} />}
+      </BulkBody>
     </ReasonedForm>
   );
 }

@@ -50,7 +50,7 @@ export const OUTCOME_LOOKS: Readonly<Record<BulkOutcome, OutcomeLook>> = {
     color: "text-risk",
     isWorthRetry: true,
   },
-  changed: { did: "changed", will: "changed", color: "text-risk", isWorthRetry: false },
+  changed: { did: "left alone", will: "left alone", color: "text-risk", isWorthRetry: false },
   skipped: { did: "skipped", will: "skipped", color: "text-mute", isWorthRetry: false },
   gone: { did: "already free", will: "already free", color: "text-mute", isWorthRetry: false },
   unreachable: { did: "not reached", will: "not reached", color: "text-unk", isWorthRetry: true },
@@ -69,7 +69,7 @@ export function confirmationFor(count: number, environment: string | null): stri
   return count > 1 ? String(count) : null;
 }
 
-/** `2 force-expired · 1 changed` */
+/** `2 force-expired · 1 left alone` */
 export function tally(reports: readonly BulkReport[]): string {
   return BULK_OUTCOMES.flatMap((outcome) => {
     const own = reports.filter((report) => report.outcome === outcome);
@@ -100,14 +100,14 @@ export function listNodes({ answer }: BulkReport, wanted: NodeResult): string[] 
   return nodes?.map(({ node }) => node) ?? [];
 }
 
-/** Whether a check that the operator can override left a key. */
-export function isOverridable({ isInDoubt, answer }: BulkReport): boolean {
-  return isInDoubt === true || answer?.nodes.some(({ isKept }) => isKept) === true;
+/** Whether a node kept a reentrant lock because its count did not come to rest. */
+export function isStillInUse({ answer }: BulkReport): boolean {
+  return answer?.nodes.some(({ isKept, isRefused }) => isKept && isRefused) === true;
 }
 
 /** Details of one report. */
 export function detailOf(report: BulkReport): string {
-  if (report.answer === null) return report.reason ?? "";
+  if (report.answer === null || report.outcome === "skipped") return report.reason ?? "";
   const on = (result: NodeResult): string[] => listNodes(report, result);
   const [deleted, revoked, changed, silent] = [on("deleted"), on("revoked"), on("changed"), on("unreachable")];
   const isDry = report.answer.dryRun;
@@ -136,4 +136,9 @@ export function resultText(reports: readonly BulkReport[]): string {
 /** The label of the button that previews the keys of some nodes. */
 export function labelKeysPreview({ nodes = [] }: BulkItem): string {
   return `Preview the ${nodes.length === 1 ? "key" : "keys"} on ${joinWithAnd(nodes)}`;
+}
+
+/** The label of the button that previews the locks which were refused because their holder may be active. */
+export function labelActivePreview(items: readonly BulkItem[]): string {
+  return `Preview ${countOf(items.length, "active lock")}…`;
 }

@@ -1,6 +1,6 @@
 import { TriangleAlert } from "lucide-react";
 import type { ReactNode } from "react";
-import { capitalize, countOf } from "@/lib/contract";
+import { capitalize } from "@/lib/contract";
 import type { BulkReport } from "@/lib/web";
 import { isApplied, OUTCOME_LOOKS } from "./outcomes";
 
@@ -30,12 +30,6 @@ export function PreviewNotice({ preview, children }: Props): ReactNode {
 
 function describeChange(preview: readonly BulkReport[]): readonly [title: string, text: string] | null {
   const [only] = preview.length === 1 ? preview : [];
-  const doubted = preview.filter(({ isInDoubt }) => isInDoubt).length;
-  if (doubted > 0)
-    return [
-      only ? "This may be a new hold" : `${countOf(doubted, "lock")} may have a new hold, and will be skipped`,
-      "A client wrote to the key after the preview, or the console could not watch it. It cannot tell a renewal from a new hold. In both cases a holder may be working: stop it first.",
-    ];
   if (preview.some(({ isLive }) => isLive === false))
     return ["This preview may be outdated", "The console could not repeat it, and keeps trying."];
   if (only === undefined || isApplied(only)) return null;

@@ -1,6 +1,5 @@
 // Keeps an open preview up to date. Each lock keeps the hold of its first preview, so that a later holder never becomes a target.
 
-import { DRY_RUN } from "@/lib/contract";
 import { type BulkItem, type BulkReport, readLock } from "@/lib/web";
 import { isApplied, OUTCOME_LOOKS } from "./outcomes";
 
@@ -10,11 +9,9 @@ type Reports = readonly BulkReport[];
 const REFRESH_MS = 2000;
 const REFRESH_PER_LOCK_MS = 20;
 
-/** The holds that the preview found, as the action identifies them. */
-export function listTargets(preview: Reports): BulkItem[] {
-  return preview
-    .filter(isApplied)
-    .map(({ item, answer }) => ({ ...item, expiry: answer?.expiry, holdId: answer?.holdId }));
+/** The hold that a preview found, as the action identifies it. */
+export function toTarget({ item, answer }: BulkReport): BulkItem {
+  return { ...item, expiry: answer?.expiry, holdId: answer?.holdId };
 }
 
 /** Milliseconds until the preview is repeated; null if nothing in it can change. */
@@ -31,11 +28,11 @@ export function markLive(preview: Reports): Reports {
 /** The next state of a preview. Locks can only drop out of it. */
 export async function refreshPreview(
   preview: Reports,
-  send: (items: readonly BulkItem[], options: typeof DRY_RUN) => Promise<Reports>,
+  send: (items: readonly BulkItem[]) => Promise<Reports>,
 ): Promise<Reports> {
   const ended = findEndedHold(preview);
   if (ended !== undefined) return [await checkForNewHold(ended)];
-  const sent = await send(listTargets(preview.filter(isRepeatable)), DRY_RUN);
+  const sent = await send(preview.filter(isRepeatable).map(toTarget));
   const reports = new Map(sent.map((report) => [report.item.id, report]));
   return preview.map((old) => (isRepeatable(old) ? update(old, reports.get(old.item.id)) : old));
 }
@@ -53,9 +50,11 @@ function update(old: BulkReport, report: BulkReport | undefined): BulkReport {
   // A failed request says nothing about the lock.
   if (report === undefined || (!isApplied(report) && OUTCOME_LOOKS[report.outcome].isWorthRetry))
     return { ...old, isLive: false };
-  // The hold may go on, so it stays a target for the override.
-  if (report.isInDoubt) return { ...old, isLive: false, isInDoubt: true };
-  const answer = report.answer && { ...report.answer, expiry: old.answer?.expiry, holdId: old.answer?.holdId };
+  const { expiry, holdId } = old.answer ?? {};
+  // A checkbox stays once it was shown, so that no choice is hidden.
+  const activeHolder = report.answer?.activeHolder ?? old.answer?.activeHolder;
+  const mayBeData = report.answer?.mayBeData ?? old.answer?.mayBeData;
+  const answer = report.answer && { ...report.answer, expiry, holdId, activeHolder, mayBeData };
   return { ...report, item: old.item, answer, isLive: true };
 }
 

@@ -12,15 +12,11 @@ const BACKGROUNDS: Readonly<Record<SituationStatement["tone"], string>> = {
 
 interface Props {
   readonly reports: readonly BulkReport[];
-  /** The lock may have a new holder, so nothing is said about the previewed one. */
-  readonly isInDoubt?: boolean;
 }
 
 /** The beginning of a preview: what the console saw of the locks and what to check, followed by the warnings. */
-export function Situation({ reports, isInDoubt = false }: Props): ReactNode {
-  const lines = summarizeSituations(reports.flatMap(({ answer }) => answer?.situation ?? [])).filter(
-    ({ kind }) => !isInDoubt || kind === "may_be_data" || kind === "no_quorum",
-  );
+export function Situation({ reports }: Props): ReactNode {
+  const lines = summarizeSituations(reports.flatMap(({ answer }) => answer?.situation ?? []));
   const only = reports.length === 1 ? reports[0]?.answer : null;
   const warnings = only ? listWarnings(only) : [...findSharedWarnings(reports).values()];
   const [{ tone } = { tone: "warning" as const }] = lines;

@@ -60,6 +60,8 @@ export interface NextTargets {
   readonly finish: readonly BulkItem[];
   /** The other locks for which another try may succeed. */
   readonly retry: readonly BulkItem[];
+  /** The locks that were refused because their holder may be active. */
+  readonly active: readonly BulkItem[];
   /** The keys of a single lock that stayed because they may be a new holder's. */
   readonly unclear: BulkItem | null;
 }
@@ -78,11 +80,15 @@ export function listNextTargets(verb: RemovalVerb, reports: readonly BulkReport[
     finish: reports.flatMap((each) =>
       isPartial(each) && mayHaveOldKeys(each) ? { ...toLock(each), oldKeysOnly: true } : [],
     ),
-    retry: reports
-      .filter((each) => !isPartial(each) && OUTCOME_LOOKS[each.outcome].isWorthRetry)
-      .map(({ item: { holdId: _hold, expiry: _expiry, ...item } }) => item),
+    retry: reports.filter((each) => !isPartial(each) && OUTCOME_LOOKS[each.outcome].isWorthRetry).map(toUnpreviewed),
+    active: reports.filter(({ doubt }) => doubt === "active_holder").map(toUnpreviewed),
     unclear: only && nodes.length > 0 ? { ...toLock(only), nodes } : null,
   };
+}
+
+/** A new preview needs the operator's word again. */
+function toUnpreviewed({ item: { holdId: _hold, expiry: _expiry, isLock: _isLock, ...item } }: BulkReport): BulkItem {
+  return item;
 }
 
 /** Why a force-expire cannot be finished yet; null once a node that it missed is back. */

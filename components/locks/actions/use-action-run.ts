@@ -3,21 +3,31 @@ import { DRY_RUN, type LockStatusKind } from "@/lib/contract";
 import { type BulkItem, type BulkReport, type RemovalVerb, sendBulkRemoval, sendRemoval } from "@/lib/web";
 import { useWarningBeforeLeaving } from "../../ui/use-warning-before-leaving";
 import { isApplied } from "./outcomes";
-import { getRefreshDelayMs, listTargets, markLive, refreshPreview } from "./refresh-preview";
+import { getRefreshDelayMs, markLive, refreshPreview } from "./refresh-preview";
 
 type Reports = readonly BulkReport[];
 
 type Step =
   | { readonly kind: "loading"; readonly done: number }
-  /** `hadTargets`: the first dry run found a lock to change, which may have ended since. */
-  | { readonly kind: "preview"; readonly preview: Reports; readonly hadTargets: boolean }
+  | {
+      readonly kind: "preview";
+      readonly preview: Reports;
+      /** The first dry run found a lock to change, which may have ended since. */
+      readonly hadTargets: boolean;
+      /** A confirmation of this preview was refused, and another can override that. */
+      readonly wasRefused?: true;
+    }
   | { readonly kind: "running"; readonly total: number; readonly stop: AbortController }
   | { readonly kind: "done"; readonly preview: Reports; readonly reports: Reports };
 
 interface ActionRun {
   readonly step: Step;
-  readonly confirm: (reason: string, ignoresExpiry: boolean) => Promise<void>;
+  /** @param others the previewed locks that are not among the targets */
+  readonly confirm: (reason: string, targets: readonly BulkItem[], others: Reports) => Promise<void>;
 }
+
+/** The operator chose these locks, so the preview shows each one. */
+const PREVIEW = { ...DRY_RUN, statuses: "any" } as const;
 
 const sendEach: typeof sendBulkRemoval = (verb, items, options) =>
   Promise.all(items.map((item) => sendRemoval(verb, item, options)));
@@ -38,7 +48,7 @@ export function useActionRun(
     const onProgress = (done: number): void => {
       if (!request.signal.aborted) setStep({ kind: "loading", done });
     };
-    void send(verb, items, DRY_RUN, { signal: request.signal, onProgress }).then((preview) => {
+    void send(verb, items, PREVIEW, { signal: request.signal, onProgress }).then((preview) => {
       if (!request.signal.aborted)
         setStep({ kind: "preview", preview: markLive(preview), hadTargets: preview.some(isApplied) });
     });
@@ -51,9 +61,7 @@ export function useActionRun(
     const request = new AbortController();
     const { signal } = request;
     const refresh = async (): Promise<void> => {
-      const preview = await refreshPreview(step.preview, (targets, options) =>
-        send(verb, targets, options, { signal }),
-      );
+      const preview = await refreshPreview(step.preview, (targets) => send(verb, targets, PREVIEW, { signal }));
       setStep((current) => (current === step && !signal.aborted ? { ...step, preview } : current));
     };
     const timer = setTimeout(refresh, delayMs);
@@ -64,17 +72,26 @@ export function useActionRun(
   }, [send, verb, step]);
   useWarningBeforeLeaving(step.kind === "running");
 
-  const confirm: ActionRun["confirm"] = async (reason, ignoresExpiry) => {
+  const confirm: ActionRun["confirm"] = async (reason, targets, others) => {
     if (step.kind !== "preview") return;
     const { preview } = step;
-    const targets = listTargets(preview).map((target) => (ignoresExpiry ? { ...target, expiry: "any" } : target));
     const stop = new AbortController();
     setStep({ kind: "running", total: targets.length, stop });
     // A holder that has reconnected since the preview has recovered, even if its lock is still overdue.
     const wereClosed = preview.filter(isApplied).every(({ answer }) => answer?.connection?.status === "closed");
-    const holders = statuses !== undefined && wereClosed ? { skipConnected: true, includeClosed: true } : {};
-    const sent = await send(verb, targets, { reason, dryRun: false, statuses, ...holders }, { signal: stop.signal });
-    const reports = [...sent, ...preview.filter((report) => !isApplied(report))];
+    const limits =
+      statuses === undefined
+        ? { statuses: "any" as const }
+        : { statuses, skipConnected: wereClosed, includeClosed: wereClosed };
+    const sent = await send(verb, targets, { reason, dryRun: false, ...limits }, { signal: stop.signal });
+    const reports = [...sent, ...others];
+    const [only] = reports.length === 1 ? reports : [];
+    if (only?.doubt === "active_holder" || (only?.doubt === "working" && send === sendEach)) {
+      const { activeHolder, expiry, isLock } = only.item;
+      const added = only.doubt === "working" ? { atOnce: true as const } : { activeHolder };
+      const again = preview.map((report) => ({ ...report, item: { ...report.item, expiry, isLock, ...added } }));
+      return setStep({ kind: "preview", preview: again, hadTargets: true, wasRefused: true });
+    }
     setStep({ kind: "done", preview, reports });
     onEnd(reports);
   };

@@ -10,13 +10,14 @@ import { useAct } from "../../ui/use-act";
 import { AcquireButton } from "../acquire/acquire-dialog";
 import { ExtendButton, findOwnHold, ReleaseButton } from "../acquire/release-button";
 import { ActionMenu } from "../action-menu";
+import { UndoButton } from "../actions/undo";
 import { ActionButton, listQuickActions } from "../quick-actions";
 import { useBlockedReason } from "../use-blocked-reason";
 import { TraceButton } from "./unknown-holder";
 
 /** The manual controls. Force-expire is in the menu for data and for a free lock. */
 export function LockActions({ lock }: { readonly lock: Timed<LockDetail> }): ReactNode {
-  const { verdict } = lock;
+  const { id, resource, verdict, undo } = lock;
   const blocked = useBlockedReason(lock.resource);
   const own = findOwnHold(lock, useHeldLocks());
   const releasing = useAct();
@@ -48,6 +49,7 @@ export function LockActions({ lock }: { readonly lock: Timed<LockDetail> }): Rea
           </Button>
         )}
         {releasing.problem !== null && <span role="alert">{releasing.problem}</span>}
+        {undo && <UndoButton items={[{ id, resource, fingerprint: undo.fingerprint }]} />}
         <TraceButton lock={lock} />
         {canAcquire && <AcquireButton resource={lock.resource}>Acquire…</AcquireButton>}
         {buttons.map((action) => (

@@ -10,7 +10,7 @@ type RowProps = {
   readonly onToggle: ((lock: LockState) => void) | null;
 };
 
-const ALL_SELECTED = "all matches are selected; to leave out a lock, add -NAME to the search";
+const ALL_SELECTED = "all matches are selected; to leave out a lock, uncheck it in the preview";
 
 /** Selects one row. If that is not possible, the checkbox stays in the tab order and says why. */
 export function SelectRow({ lock, isGone, isSelected, onToggle }: RowProps) {

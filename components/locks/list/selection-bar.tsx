@@ -28,7 +28,7 @@ export function SelectionBar({ rows, selection, all }: Props) {
     const [item] = size === 1 ? items : [];
     // One lock gets the dialog of its row, which chooses among several tokens.
     const lock = rows.find(({ id, holder }) => id === item?.id && holder?.fingerprint === item.fingerprint);
-    if (isMatches) openMatchesDialog(verb, all.filter);
+    if (isMatches) openMatchesDialog(verb, all.filter, () => selection.replace([]));
     else if (lock) openOverlay(<LockDialog verb={verb} lock={lock} onDone={selection.drop} />);
     else openOverlay(<ActionDialog verb={verb} items={items} onDone={selection.drop} />);
   };

@@ -2,6 +2,7 @@ import type { BulkBody, Calls, ForceExpireAnswer, RevokeAnswer } from "@/lib/api
 import {
   type BatchOptions,
   BULK_ITEMS_MAX,
+  describeActiveHolder,
   type EmergencyOffer,
   HOLDER_ITEMS_MAX,
   sendInBatches,
@@ -22,10 +23,16 @@ export interface BulkItem {
   readonly oldKeysOnly?: true;
   /** Its value names the holder. */
   readonly isNamed?: boolean;
-  /** From the dry run, for a lock without a unique token. */
+  /** From the dry run, or "any" to accept an active holder. */
   readonly expiry?: string;
   /** From the dry run. */
   readonly holdId?: string;
+  /** The operator's word that a key which may be data is a lock. */
+  readonly isLock?: true;
+  /** Skips the wait for a reentrant lock's lowest count. A bulk action cannot. */
+  readonly atOnce?: true;
+  /** Why an earlier attempt was refused. It is not sent. */
+  readonly activeHolder?: ForceExpireAnswer["activeHolder"];
 }
 
 /** The value that all of the locks have, if it names their holder. */
@@ -43,7 +50,7 @@ export function getBulkLimit(items: readonly BulkItem[]): number {
  * Outcome of one item, also in a dry run.
  *
  * expired: no node has the token any more. revoked: the holder can no longer extend it. partial: nodes that did not answer may still have it. changed: the lock has another token now.
- * skipped: its status is no longer included. gone: it was free already. unreachable: too few nodes answered to know. refused: its client's locks are not to be released
+ * skipped: its status is not included, or its holder may be active. gone: it was free already. unreachable: too few nodes answered to know. refused: its client's locks are not to be released
  * from outside, or the nodes refused. failed: nothing was done, see the reason. unknown: no response arrived. untouched: not sent.
  */
 export const BULK_OUTCOMES = [
@@ -73,8 +80,8 @@ export interface BulkReport {
   readonly error?: { readonly code: string; readonly message: string };
   /** For a force-expire that was refused because the audit log is unavailable. */
   readonly emergency?: EmergencyOffer;
-  /** The console refused because it could not tell whether a holder is working. */
-  readonly isInDoubt?: true;
+  /** The console refused because somebody may be at work. Another confirmation can override that. */
+  readonly doubt?: "active_holder" | "working";
   /** With `oldKeysOnly`: the missed nodes that have the value, but no key that is known to be old. */
   readonly unclearNodes?: string[];
   /** The dry run is being repeated, so a renewal would be noticed. */
@@ -144,7 +151,7 @@ export async function sendRemoval(
   item: BulkItem,
   { reason, dryRun }: Pick<BulkBody, "reason" | "dryRun">,
 ): Promise<BulkReport> {
-  const { id, fingerprint, expiry, holdId, nodes, oldKeysOnly } = item;
+  const { id, fingerprint, expiry, holdId, isLock, atOnce, nodes, oldKeysOnly } = item;
   try {
     const answer = await call(`POST /locks/{id}/${verb}`, {
       params: { id },
@@ -152,8 +159,10 @@ export async function sendRemoval(
         fingerprint,
         expiry,
         holdId,
+        isLock,
         reason,
         dryRun,
+        ...(atOnce && { atOnce }),
         ...(nodes && { nodes }),
         ...(oldKeysOnly && { oldKeysOnly }),
       },
@@ -168,7 +177,10 @@ export async function sendRemoval(
     if (refusal !== null) return refusal;
     const text = `${describeFailure(error, dryRun)}${requestId === null ? "" : ` Request ID: ${requestId}`}`;
     if (mayHaveApplied(error, dryRun)) return report(item, "unknown", text);
-    return { ...(await reportError(item, code, text, details)), error: { code, message: error.message } };
+    return {
+      ...(await reportError(item, code, code === "lock_changed" ? error.message : text, details)),
+      error: { code, message: error.message },
+    };
   } finally {
     if (!dryRun) refresh([id]);
   }
@@ -184,11 +196,12 @@ async function sendChunk(
 ): Promise<readonly BulkReport[]> {
   const body: BulkBody = {
     ...options,
-    items: chunk.map(({ resource, fingerprint, expiry, holdId, oldKeysOnly }) => ({
+    items: chunk.map(({ resource, fingerprint, expiry, holdId, isLock, oldKeysOnly }) => ({
       resource,
       fingerprint,
       expiry,
       holdId,
+      isLock,
       oldKeysOnly,
     })),
   };
@@ -224,17 +237,15 @@ function reportEmergencyOffer(item: BulkItem, details: unknown): BulkReport | nu
   return { ...report(item, "failed", emergency.refusal), emergency };
 }
 
-/** @returns null if the error is not one that expiry "any" overrides */
+/** The API's own message names request fields. @returns null if another confirmation cannot override the error */
 function reportDoubt(item: BulkItem, details: unknown): BulkReport | null {
-  if (typeof details !== "object" || details === null || !("doubt" in details)) return null;
-  const reason =
-    details.doubt === "working"
-      ? "Skipped: its thread was last seen working under the lock. Check whether it makes progress."
-      : "Skipped: a client wrote to this name after the preview, perhaps in another database, or the console could not watch it. It cannot tell whether the lock has a new holder.";
-  return {
-    ...report(item, "changed", `${reason} Preview again to retry${item.oldKeysOnly ? "" : ", or to skip this check"}.`),
-    isInDoubt: true,
-  };
+  const { doubt, activeHolder } = (details ?? {}) as Pick<BulkItem, "activeHolder"> & { readonly doubt?: string };
+  if (doubt === "working") {
+    const reason = "Its thread kept working under the lock. To skip this wait, force-expire it by itself, twice.";
+    return { ...report(item, "skipped", reason), doubt };
+  }
+  if (doubt !== "active_holder" || activeHolder === undefined) return null;
+  return { ...report({ ...item, activeHolder }, "skipped", describeActiveHolder(activeHolder).fact), doubt };
 }
 
 async function reportError(item: BulkItem, code: string, message: string, details: unknown): Promise<BulkReport> {
@@ -246,15 +257,8 @@ async function reportError(item: BulkItem, code: string, message: string, detail
       }
       if (typeof details === "object" && details !== null && "isRewritten" in details)
         return report(item, "changed", message);
-      return (await isFree(item.id))
-        ? report(item, "gone", "The key no longer exists.")
-        : report(
-            item,
-            "changed",
-            (item.holdId ?? item.expiry) === undefined
-              ? "Skipped: no node has the selected token."
-              : "Skipped: acquired again, or possibly renewed, since the preview.",
-          );
+      if (await isFree(item.id)) return report(item, "gone", "The key no longer exists.");
+      return report(item, "changed", message);
     case "layout_refused":
       return report(item, "refused", message);
     case "status_changed":

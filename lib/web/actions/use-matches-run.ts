@@ -23,7 +23,13 @@ export type MatchesStep =
       readonly confirm: (plan: MatchesPlan, reason: string) => void;
     }
   | { readonly kind: "running"; readonly done: number; readonly total: number; readonly stop: AbortController }
-  | { readonly kind: "done"; readonly preview: readonly BulkReport[]; readonly reports: readonly BulkReport[] };
+  | {
+      readonly kind: "done";
+      readonly preview: readonly BulkReport[];
+      readonly reports: readonly BulkReport[];
+      readonly plan: MatchesPlan;
+      readonly reason: string;
+    };
 
 /** Previews an action on the locks that match, then applies it to the confirmed holds. The preview is never repeated. */
 export function useMatchesRun(verb: RemovalVerb, filter: ListFilter): MatchesStep {
@@ -41,7 +47,8 @@ export function useMatchesRun(verb: RemovalVerb, filter: ListFilter): MatchesSte
       const reports = await applyPlan(plan, reason, (items, options) =>
         sendBulkRemoval(verb, items, options, { signal: stop.signal, onProgress }),
       );
-      show({ kind: "done", preview: targets.flatMap(({ resource }) => dryRuns.get(resource) ?? []), reports });
+      const preview = targets.flatMap(({ resource }) => dryRuns.get(resource) ?? []);
+      show({ kind: "done", preview, reports, plan, reason });
     };
     const { signal } = request;
     const onProgress = (done: number, total: number): void => show({ kind: "loading", done, total });

@@ -1,4 +1,4 @@
-import { randomBytes } from "node:crypto";
+import { randomBytes, randomUUID } from "node:crypto";
 import { readFile } from "node:fs/promises";
 import { expect, type Locator, type Page } from "@playwright/test";
 import type { Cluster } from "@/lib/contract";
@@ -78,7 +78,7 @@ test("two of three selected locks are gone on all nodes after count and reason, 
   await expect(page.getByRole("button", { name: /^Force-expire…/ })).toHaveCount(0);
 });
 
-test("a lock that changed hands after it was looked at is reported as changed and keeps its new token", async () => {
+test("a lock that changed hands after it was looked at is left alone and keeps its new token", async () => {
   await setOnAllNodes("bulk:4", "bulk:5");
   // The dialog repeats its preview every two seconds, which would drop the lock before the confirmation.
   await page.route(/\/bulk\/force-expire/, async (route) => {
@@ -91,8 +91,8 @@ test("a lock that changed hands after it was looked at is reported as changed an
   await dialog.getByLabel("Reason").fill("stuck since the deployment");
   await dialog.getByLabel(/to confirm/).fill("2");
   await dialog.getByRole("button", { name: /^Force-expire 2$/ }).click();
-  await expect(dialog.getByRole("status")).toContainText(/1 force-expired · 1 changed/);
-  await expect(dialog.getByRole("row", { name: /bulk:5/ })).toContainText("changed");
+  await expect(dialog.getByRole("status")).toContainText(/1 force-expired · 1 left alone/);
+  await expect(dialog.getByRole("row", { name: /bulk:5/ })).toContainText("Another client holds it now");
   expect(await onNodes("EXISTS", "bulk:4")).toEqual(Array(5).fill("0"));
   expect(await onNodes("GET", "bulk:5")).toEqual(Array(5).fill(successor));
   await dialog.getByRole("button", { name: "Done" }).click();
@@ -201,11 +201,47 @@ test("a search finds a folded session, but the count, an export and a bulk actio
   await page.getByRole("button", { name: /^Force-expire…/ }).click();
   const dialog = page.getByRole("dialog");
   await expect(dialog).toContainText("Left alone: 30 keys named like sessions");
-  for (const group of await dialog.getByRole("checkbox").all()) await group.check();
+  for (const group of await dialog.getByRole("group", { name: "Holds to include" }).getByRole("checkbox").all())
+    await group.check();
   await dialog.getByLabel("Reason").fill("the workers have stopped");
   await dialog.getByLabel(/to confirm/).fill("3");
   await dialog.getByRole("button", { name: /^Force-expire 3/ }).click();
   await expect(dialog).toContainText("3 force-expired");
   expect(await client.exists(locks)).toBe(0);
   expect(await client.exists(sessions)).toBe(sessions.length);
+});
+
+test("a session is removed only on the operator's word, and Undo restores its value and expiry", async () => {
+  const { servers, stop } = await startRedisServers(1);
+  cleanUps.push(stop);
+  const [{ client, url }] = servers as [TestServer];
+  const value = randomUUID();
+  await client.set("session:alice", value, "EX", 9000);
+  const single = await startConsole({ REDLOCK_NODES: url, REDLOCK_NODE_TIMEOUT_MS: "5000" });
+  cleanUps.push(single.stop);
+  const dialog = page.getByRole("dialog");
+
+  await openPage(page, `${single.url}/locks/session%3Aalice`);
+  await page.getByRole("button", { name: "More actions", exact: true }).click();
+  await page.getByRole("menuitem", { name: "Force-expire…" }).click();
+  await dialog.getByLabel("Reason").fill("taken for a lock");
+  await expect(dialog.getByRole("button", { name: /^Force-expire/ })).toHaveAttribute("aria-disabled", "true");
+  await dialog.getByLabel("This key is a lock").check();
+  await expectNoViolations(page);
+  await dialog.getByRole("button", { name: "Force-expire", exact: true }).click();
+  await expect(dialog.getByRole("button", { name: "Undo…" })).toBeVisible();
+  expect(await client.exists("session:alice")).toBe(0);
+  await dialog.getByRole("button", { name: "Done" }).click();
+  await expect(page.getByRole("article").getByRole("button", { name: "Undo…" })).toBeVisible();
+
+  await openPage(page, `${single.url}/history?kind=action`);
+  await page.locator("summary", { hasText: "taken for a lock" }).click();
+  await page.getByRole("button", { name: "Undo…" }).click();
+  await expect(dialog).toContainText("a restored session is valid again");
+  await expectNoViolations(page);
+  await dialog.getByRole("button", { name: "Restore" }).click();
+  await expect(dialog.getByRole("status")).toHaveText("Restored 1 key");
+  expect(await client.get("session:alice")).toBe(value);
+  expect(await client.ttl("session:alice")).toBeGreaterThan(8600);
+  expect(await client.ttl("session:alice")).toBeLessThan(9000);
 });

@@ -50,7 +50,7 @@ async function makeIncident() {
   await set(first);
   await until(async () => (await running.lock("twice%3Aheld")).votes === 4, "the first holder");
   const { holder } = await running.lock("twice%3Aheld");
-  const body = { fingerprint: holder?.fingerprint, reason: "to see both" };
+  const body = { fingerprint: holder?.fingerprint, expiry: "any", reason: "to see both" };
   await running.send("POST", "/api/v1/locks/twice%3Aheld/force-expire", body);
   await passTimingError();
   await set(second);

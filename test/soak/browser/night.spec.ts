@@ -86,7 +86,7 @@ async function hangAndFree(round: number) {
   const isFlagged = (event: HistoryEvent) => event.kind === "ttl" && event.name === name;
   await expectEvent(new RegExp(`no TTL.*${name}`), set, isFlagged);
   const { holder } = await running.lock(encodeURIComponent(name));
-  const body = { fingerprint: holder?.fingerprint, reason: REASON };
+  const body = { fingerprint: holder?.fingerprint, expiry: "any", reason: REASON };
   const free = () => running.send("POST", `/api/v1/locks/${encodeURIComponent(name)}/force-expire`, body);
   const isFreed = (event: HistoryEvent) => event.kind === "action" && event.target === name;
   await expectEvent(new RegExp(`action.*${name}.*Force-expired.*${REASON}`), free, isFreed);

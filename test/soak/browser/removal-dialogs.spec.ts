@@ -159,12 +159,10 @@ test("a bulk preview counts the live holders, lists them first, and names the ot
   for (const row of await rows.all()) await row.getByRole("checkbox").check();
   await page.getByRole("button", { name: "Force-expire…", exact: true }).last().click();
   const dialog = page.getByRole("dialog");
-  // If the console stalls across two renewals, the dialog says that this may be a new hold, and offers a new preview.
-  const again = dialog.getByRole("button", { name: "Preview again" });
-  await page.addLocatorHandler(again, () => again.click());
   await expect(firstLine(dialog)).toContainText("For 1 of these 4 locks, the holder is alive.");
+  await dialog.getByLabel(/^Accept an active holder.*\(1 lock\)/).check();
+  await dialog.getByRole("button", { name: "Show 3 other locks" }).click();
   await expect(dialog.locator("tbody tr")).toHaveText([/lock:batch:9.*renewed/, ...Array(3).fill(/worker-2:32586/)]);
-  await page.removeLocatorHandler(again);
   await expectNoViolations(page);
 });
 

@@ -37,6 +37,15 @@ function answerTo({ body }: SeenRequest, over: Partial<ForceExpireAnswer> = {}):
   return [{ outcome: "expired", dryRun: body.dryRun, oldHolderMayActForMs: 15_600, freeFromMs: 0, nodes, ...over }];
 }
 
+const WRITTEN = { reason: "written", isWatched: true } as const;
+const SESSION = { text: "It is named like a session.", needsAdmin: false };
+
+function refuse(details: object): Answer {
+  return [{ code: "lock_changed", message: "Send another field.", requestId: "r-1", details }, 409];
+}
+
+const listActions = (seen: readonly SeenRequest[]) => seen.flatMap(({ body }) => (body.dryRun === false ? body : []));
+
 function Dialog() {
   return <LockDialog verb="force-expire" lock={detail} />;
 }
@@ -74,28 +83,25 @@ describe("force-expire", () => {
     expect((await screen.findByLabelText<HTMLInputElement>("Reason")).value).toBe("worker crashed");
   });
 
-  it("stops a preview that may be of a new hold, and offers the override only after another preview", async () => {
+  it("asks to accept an active holder as soon as the preview needs that, and keeps the previewed hold", async () => {
     allowSkippingTime();
-    const unclear = { code: "lock_changed", message: "unclear", requestId: "r-1", details: { doubt: "later_hold" } };
     const seen = stub((request) =>
-      request.body.holdId === undefined || request.body.expiry === "any"
+      request.body.holdId === undefined
         ? answerTo(request, { expiry: "17", holdId: "seen" })
-        : [unclear, 409],
+        : answerTo(request, { expiry: "18", holdId: "later", activeHolder: { reason: "unseen", isWatched: false } }),
     );
-    const awaitDoubt = () => skipTime(REFRESH_MS).then(() => screen.findByText("This may be a new hold"));
     show(<Dialog />);
     await screen.findByLabelText("Reason");
-    await awaitDoubt();
-    await userEvent.type(screen.getByLabelText("Reason"), "crashed{Enter}");
     expect(screen.queryByRole("checkbox")).toBeNull();
-    await userEvent.click(screen.getByRole("button", { name: "Preview again" }));
-    const override = await screen.findByLabelText(/may delete a working holder's lock/);
-    await awaitDoubt();
-    await userEvent.click(override);
+    await skipTime(REFRESH_MS);
+    const accept = await screen.findByLabelText("Accept an active holder, or a later holder with this value");
+    expect(screen.getByText(/^The console cannot see whether this lock changed hands/)).toBeTruthy();
+    await userEvent.type(screen.getByLabelText("Reason"), "crashed{Enter}");
+    expect(listActions(seen)).toEqual([]);
+    await userEvent.click(accept);
     await userEvent.click(screen.getByRole("button", { name: "Force-expire" }));
     await screen.findByRole("list", { name: "Result per node" });
-    const sent = seen.filter(({ body }) => body.dryRun === false).map(({ body }) => `${body.expiry} ${body.holdId}`);
-    expect(sent).toEqual(["any seen"]);
+    expect(listActions(seen)).toMatchObject([{ expiry: "any", holdId: "seen" }]);
   });
 
   it("gives the reason of a node that refuses, and does not call it unreachable", async () => {
@@ -133,25 +139,55 @@ describe("force-expire", () => {
     await waitFor(() => expect(screen.queryByRole("alert")).toBeNull());
   });
 
-  it("says which of several locks it no longer follows, and previews them again on request", async () => {
+  it("accepts only the active holders that its checkbox counted", async () => {
     allowSkippingTime();
-    const error = { code: "lock_changed", message: "unclear", details: { doubt: "later_hold" } };
     const answerEach = (request: SeenRequest) =>
-      (request.body.items as { resource: string; holdId?: string }[]).map(({ resource, holdId }) =>
-        resource === "renewed" && holdId
-          ? { resource, answer: null, error }
-          : { resource, answer: answerTo(request, { holdId: "seen" })[0], error: null },
-      );
-    stubApi({ "POST /locks/bulk/force-expire": (request) => [{ items: answerEach(request) }] });
-    const items = ["dead", "renewed"].map((id) => ({ id, resource: id, fingerprint: token[0] }));
+      (request.body.items as { resource: string; holdId?: string }[]).map(({ resource, holdId }) => {
+        const isActive = resource === "early" || (resource === "late" && holdId !== undefined);
+        const [answer] = answerTo(request, {
+          holdId: "seen",
+          expiry: "17",
+          ...(isActive && { activeHolder: WRITTEN }),
+        });
+        return { resource, answer, error: null };
+      });
+    const seen = stubApi({ "POST /locks/bulk/force-expire": (request) => [{ items: answerEach(request) }] });
+    const items = ["dead", "early", "late"].map((id) => ({ id, resource: id, fingerprint: token[0] }));
     show(<ActionDialog verb="force-expire" items={items} />);
-    await screen.findByLabelText("Reason");
+    await screen.findByRole("button", { name: /^Force-expire 2/ });
+    await userEvent.click(screen.getByLabelText("Accept an active holder (1 lock)"));
     await skipTime(REFRESH_MS);
-    await screen.findByText(/^1 lock may have a new hold/);
-    expect(screen.getByRole("row", { name: /renewed/ }).textContent).toContain("may be a new hold");
-    await userEvent.click(screen.getByRole("button", { name: "Preview again" }));
-    await screen.findByLabelText("Reason");
-    expect(screen.queryByText(/new hold/)).toBeNull();
+    await screen.findByText(/Left out: 1 more since you checked this/);
+    expect(screen.getByRole("row", { name: /late/ }).textContent).toContain("its holder may be active");
+    await userEvent.type(screen.getByLabelText(/to confirm/), "2");
+    await userEvent.type(screen.getByLabelText("Reason"), "crashed");
+    await userEvent.click(screen.getByRole("button", { name: "Force-expire 2" }));
+    await screen.findByText("2 force-expired · 1 skipped");
+    const sent = [
+      { resource: "dead", expiry: "17" },
+      { resource: "early", expiry: "any" },
+    ];
+    expect(listActions(seen)).toMatchObject([{ items: sent, statuses: "any" }]);
+  });
+
+  it("offers the locks that a bulk action found active, with the checkbox and the reason", async () => {
+    const error = refuse({ doubt: "active_holder", activeHolder: WRITTEN })[0];
+    const answerEach = (request: SeenRequest) =>
+      (request.body.items as { resource: string }[]).map(({ resource }) =>
+        request.body.dryRun
+          ? { resource, answer: answerTo(request)[0], error: null }
+          : { resource, answer: null, error },
+      );
+    const seen = stubApi({ "POST /locks/bulk/force-expire": (request) => [{ items: answerEach(request) }] });
+    const items = ["a", "b"].map((id) => ({ id, resource: id, fingerprint: token[0] }));
+    show(<ActionDialog verb="force-expire" items={items} statuses={["stuck"]} />);
+    await userEvent.type(await screen.findByLabelText("Reason"), "crashed");
+    await userEvent.type(screen.getByLabelText(/to confirm/), "2");
+    await userEvent.click(screen.getByRole("button", { name: "Force-expire 2" }));
+    await userEvent.click(await screen.findByRole("button", { name: "Preview 2 active locks…" }));
+    expect((await screen.findByLabelText<HTMLInputElement>("Accept an active holder (2 locks)")).checked).toBe(false);
+    expect(screen.getByLabelText<HTMLInputElement>("Reason").value).toBe("crashed");
+    expect(listActions(seen)).toMatchObject([{ statuses: ["stuck"], skipConnected: false }]);
   });
 
   it("previews none of several tokens until one is chosen, and says which is the current holder's", async () => {
@@ -169,14 +205,11 @@ describe("force-expire", () => {
     await waitFor(() => expect(seen.findLast(({ method }) => method === "POST")?.body.fingerprint).toBe("ad062c19"));
   });
 
-  it("shows the situation and the warnings, except one that the dialog prevents", async () => {
-    const warnings = [
-      { kind: "unchecked_release" as const, text: "No comparison." },
-      { kind: "constant_value" as const, text: "Not a unique token.", isPrevented: true as const },
-    ];
+  it("shows the situation and the warnings", async () => {
+    const warnings = [{ kind: "unchecked_release" as const, text: "No comparison." }];
     const statement = { kind: "alive", tone: "danger", fact: "It is alive.", check: "Check it.", label: "" } as const;
     const situation = { ...statement, further: [], holder: null, otherTokens: [] };
-    stub((request) => answerTo(request, { warnings, situation, mayRepeat: true }));
+    stub((request) => answerTo(request, { warnings, situation }));
     show(<Dialog />);
     expect((await screen.findByRole("list", { name: "Warnings" })).textContent).toBe(
       "It is alive. Check it.No comparison.",
@@ -184,44 +217,59 @@ describe("force-expire", () => {
     expect(screen.queryByRole("checkbox")).toBeNull();
   });
 
-  it("offers the override, unchecked, only after the console could not tell", async () => {
-    const unclear = { code: "lock_changed", message: "unclear", requestId: "r-1", details: { doubt: "later_hold" } };
-    const seen = stub((request) =>
-      request.body.dryRun || request.body.expiry === "any"
-        ? answerTo(request, { expiry: "17", holdId: "seen", mayRepeat: true })
-        : [unclear, 409],
+  it("takes one more click after a refusal for an active holder, and keeps all input", async () => {
+    const seen = stub(
+      (request) =>
+        request.body.dryRun || request.body.expiry === "any"
+          ? answerTo(request, { expiry: "17", holdId: "seen", mayBeData: SESSION })
+          : refuse({ doubt: "active_holder", activeHolder: WRITTEN }),
+      "production",
     );
-    const submit = async () => userEvent.type(await screen.findByLabelText("Reason"), "crashed{Enter}");
     show(<Dialog />);
-    for (const _ of [1, 2]) {
-      await submit();
-      expect((await screen.findByRole("alert")).textContent).toContain("cannot tell");
-      await userEvent.click(screen.getByRole("button", { name: "Preview again" }));
-    }
-    await userEvent.click(await screen.findByLabelText(/may delete a working holder's lock/));
-    await submit();
+    await userEvent.type(await screen.findByLabelText("Reason"), "crashed");
+    await userEvent.type(await screen.findByLabelText(/to confirm/), "orders:42");
+    await userEvent.click(screen.getByRole("button", { name: "Force-expire (it may be data)" }));
+    await userEvent.click(screen.getByLabelText("This key is a lock"));
+    await userEvent.click(screen.getByRole("button", { name: "Force-expire" }));
+    expect((await screen.findByRole("alert")).textContent).toContain("Nothing was changed");
+    await userEvent.click(screen.getByLabelText("Accept an active holder"));
+    await userEvent.click(screen.getByRole("button", { name: "Force-expire" }));
     await screen.findByRole("list", { name: "Result per node" });
-    const sent = seen.filter(({ body }) => body.dryRun === false).map(({ body }) => `${body.expiry} ${body.holdId}`);
-    expect(sent).toEqual(["17 seen", "17 seen", "any seen"]);
+    const same = { holdId: "seen", isLock: true, reason: "crashed" };
+    expect(listActions(seen)).toMatchObject([
+      { ...same, expiry: "17" },
+      { ...same, expiry: "any" },
+    ]);
   });
 
-  it.each(["partial", "none"] as const)(
-    "offers the override after a %s outcome, if a node kept the key",
+  it("tells an operator who can remove a key that a rule marks as not a lock", async () => {
+    stubApi({
+      "GET /me": () => [{ name: "ann", role: "operator", patterns: null }],
+      [`POST ${path}/force-expire`]: (request) => answerTo(request, { mayBeData: { ...SESSION, needsAdmin: true } }),
+    });
+    show(<Dialog />);
+    await screen.findByText(/only an admin can remove it, or change the rule/);
+    expect(screen.queryByRole("checkbox")).toBeNull();
+    expect(screen.getByRole("button", { name: /^Force-expire/ }).getAttribute("aria-disabled")).toBe("true");
+  });
+
+  it.each(["refused", "partial", "none"] as const)(
+    "skips the wait for a reentrant lock only in the second confirmation: %s",
     async (outcome) => {
-      const kept = {
-        node: "a",
-        result: "unreachable",
-        remainingMs: null,
-        reason: "working",
-        isRefused: true,
-        isKept: true,
-      } as const;
-      stub((request) => answerTo(request, request.body.dryRun ? {} : { outcome, nodes: [kept] }));
+      const kept = { node: "a", result: "unreachable", remainingMs: null, reason: "working" } as const;
+      const seen = stub((request) => {
+        if (request.body.dryRun || request.body.atOnce) return answerTo(request);
+        if (outcome === "refused") return refuse({ doubt: "working" });
+        return answerTo(request, { outcome, nodes: [{ ...kept, isRefused: true, isKept: true }] });
+      });
       show(<Dialog />);
       await userEvent.type(await screen.findByLabelText("Reason"), "crashed{Enter}");
-      const name = outcome === "partial" ? "Preview the key on a…" : "Preview again";
-      await userEvent.click(await screen.findByRole("button", { name }));
-      expect((await screen.findByLabelText<HTMLInputElement>(/^Skip the check/)).checked).toBe(false);
+      const name = outcome === "partial" ? "Preview the key on a…" : "Preview current holder";
+      if (outcome !== "refused") await userEvent.click(await screen.findByRole("button", { name }));
+      await screen.findByText(/Confirming again deletes it without that wait/);
+      await userEvent.click(screen.getByRole("button", { name: "Force-expire" }));
+      await screen.findByText("Force-expired");
+      expect(listActions(seen).map(({ atOnce }) => atOnce)).toEqual([undefined, true]);
     },
   );
 
@@ -269,7 +317,8 @@ describe("force-expire", () => {
   it("says that the lock changed hands, and looks at it again on request", async () => {
     allowSkippingTime();
     let looks = 0;
-    const changed: Answer = [{ code: "lock_changed", message: "changed", requestId: "r-1" }, 409];
+    const message = "Another client holds it now. Nothing was deleted.";
+    const changed: Answer = [{ code: "lock_changed", message, requestId: "r-1" }, 409];
     const seen = stub((request) => {
       if (request.body.dryRun !== true) return changed;
       looks += 1;
@@ -278,7 +327,7 @@ describe("force-expire", () => {
     show(<Dialog />);
     await userEvent.type(await screen.findByLabelText("Reason"), "worker crashed");
     await userEvent.click(screen.getByRole("button", { name: "Force-expire" }));
-    expect((await screen.findByRole("alert")).textContent).toContain("no node has the selected token");
+    expect((await screen.findByRole("alert")).textContent).toBe(`Left alone${message}`);
     await userEvent.click(screen.getByRole("button", { name: "Preview current holder" }));
     await screen.findByLabelText("Reason");
     expect(looks).toBe(2);

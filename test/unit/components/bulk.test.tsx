@@ -97,11 +97,14 @@ it("a bulk preview drops a lock whose holder changes, and never takes it back", 
   await waitFor(() => expect(posts().at(-1)?.body.items).toHaveLength(2));
 });
 
-it("a bulk preview lists a changed lock first, and its button counts the others", async () => {
+it("a bulk preview folds the locks without a warning, and its button counts the others", async () => {
   open({ dry: { "orders:3": "lock_changed" } });
   const dialog = await choose("orders:1", "orders:2", "orders:3");
   await dialog.findByRole("button", { name: /^Force-expire 2/ });
-  expect(dialog.getAllByRole("row", { name: /orders:/ })[0]?.textContent).toContain("orders:3");
+  const listNames = () => dialog.getAllByRole("rowheader").map(({ textContent }) => textContent);
+  expect(listNames()).toEqual(["orders:3"]);
+  await userEvent.click(dialog.getByRole("button", { name: "Show 2 other locks" }));
+  expect(listNames()).toEqual(["orders:3", "orders:1", "orders:2"]);
 });
 
 async function freeTwo() {
@@ -194,17 +197,18 @@ describe("force-expiring a selection", () => {
         })),
         reason: "worker crashed",
         dryRun: false,
+        statuses: "any",
       },
     ]);
     await userEvent.click(dialog.getByRole("button", { name: "Done" }));
     expect(screen.queryByText(/selected/)).toBeNull();
   });
 
-  it("reports what changed after the dry run as changed", async () => {
+  it("reports what changed after the dry run as left alone", async () => {
     open({ real: { "orders:2": "lock_changed" } });
     const dialog = await freeTwo();
-    await dialog.findByText("1 force-expired · 1 changed");
-    expect(dialog.getByRole("row", { name: /orders:2/ }).textContent).toContain("changed");
+    await dialog.findByText("1 force-expired · 1 left alone");
+    expect(dialog.getByRole("row", { name: /orders:2/ }).textContent).toContain("because lock_changed");
   });
 
   it("can be stopped, and then says how many were freed and which were not started", async () => {
@@ -236,7 +240,7 @@ describe("force-expiring a selection", () => {
     expect(dialog.queryByLabelText(/to confirm/)).toBeNull();
     await userEvent.type(dialog.getByLabelText("Reason"), "worker crashed");
     await userEvent.click(dialog.getByRole("button", { name: "Force-expire 1" }));
-    await dialog.findByText("1 force-expired · 1 changed · 1 refused");
+    await dialog.findByText("1 force-expired · 1 left alone · 1 refused");
     expect(posts().at(-1)?.body.items).toEqual([
       { resource: "orders:1", fingerprint: "8f3a91c2", holdId: "hold of orders:1" },
     ]);
@@ -278,7 +282,10 @@ describe("force-expiring a selection", () => {
     await userEvent.type(screen.getByLabelText("Ticket (optional)"), "INC-4711");
     await userEvent.click(screen.getByRole("button", { name: "Revoke" }));
     expect(await screen.findByText("Revoked")).toBeTruthy();
-    expect(seen.at(-1)?.body).toMatchObject({ reason: "holder crashed, INC-4711", dryRun: false });
+    expect(seen.findLast(({ method }) => method === "POST")?.body).toMatchObject({
+      reason: "holder crashed, INC-4711",
+      dryRun: false,
+    });
   });
 });
 

@@ -10,6 +10,7 @@ import {
   causeList,
   clusterOf,
   HELD_SPECS,
+  lockDetail,
   lockList,
   lockView,
   pageNowOf,
@@ -40,30 +41,38 @@ describe("the list of locks", () => {
     expect(screen.getByRole("status", { name: "Loading locks" })).toBeTruthy();
   });
 
-  it("names an unfinished force-expire, whose lock has no readable key", async () => {
-    const action = {
-      at: 0,
-      action: "lock.force_expired",
-      actor: "ann",
-      reason: null,
-      locks: 1,
-      taken: 0,
-      firstAfterMs: null,
-    } as const;
-    const followed = [
-      { ...action, id: "1", resource: "missed", unfinished: 1 },
-      { ...action, id: "2", resource: "done" },
-    ];
-    stubApi({
-      "GET /cluster": () => [clusterOf()],
-      "GET /locks": list(lockList([])),
-      "GET /causes": () => [causeList([], { followed })],
-    });
-    show(<LocksSection />);
-    const { textContent } = await screen.findByRole("status", { name: "Unfinished force-expires" });
-    expect(textContent).toMatch(/^missed unfinished force-expire/);
-    expect(textContent).not.toContain("done");
-  });
+  it.each([false, true])(
+    "names an unfinished force-expire, and finishes it once its node is back: %s",
+    async (isBack) => {
+      const missedKeys = isBack ? { fingerprint: "1c77d0ab", nodes: ["c"], forceExpiredAt: 0 } : undefined;
+      const action = {
+        at: 0,
+        action: "lock.force_expired",
+        actor: "ann",
+        reason: null,
+        locks: 1,
+        taken: 0,
+        firstAfterMs: null,
+      } as const;
+      const followed = [
+        { ...action, id: "1", resource: "missed", unfinished: 1 },
+        { ...action, id: "2", resource: "done" },
+      ];
+      stubApi({
+        "GET /cluster": () => [clusterOf()],
+        "GET /locks": list(lockList([])),
+        "GET /causes": () => [causeList([], { followed })],
+        "GET /locks/missed": () => [lockDetail({ ...held, missedKeys })],
+      });
+      show(<LocksSection />);
+      const { textContent } = await screen.findByRole("status", { name: "Unfinished force-expires" });
+      expect(textContent).toMatch(/^missed unfinished force-expire/);
+      expect(textContent).not.toContain("done");
+      expect(screen.getByRole("link", { name: /^View lock/ }).getAttribute("href")).toBe("/locks/missed");
+      if (isBack) await screen.findByRole("button", { name: "Finish force-expire…" });
+      expect(screen.queryByText(/Once that node is back/) === null).toBe(isBack);
+    },
+  );
 
   it("shows a dash when the token reveals only a time", async () => {
     const holder = { fingerprint: "1c77d0ab", label: "since 2025-12-01T00:46:40.000Z", shortLabel: null };

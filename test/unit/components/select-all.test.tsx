@@ -20,8 +20,14 @@ function open(answer: (query: URLSearchParams) => LockList, connected?: string, 
     "GET /locks": ({ query }) => [answer(query)],
     "POST /locks/bulk/force-expire": ({ body }) => {
       const items = (body.items as { resource: string }[]).map(({ resource }) => {
-        const warnings = resource === "orders:001" ? [{ kind: "holders_indistinguishable", text: "No TTL." }] : [];
-        const facts = { oldHolderMayActForMs: 0, freeFromMs: 0, nodes: [], warnings, family: "orders:*" };
+        const facts = {
+          oldHolderMayActForMs: 0,
+          freeFromMs: 0,
+          nodes: [],
+          family: resource.replace(/[^:]+$/, "*"),
+          activeHolder: resource === "orders:001" ? { reason: "unseen", isWatched: false } : undefined,
+          mayBeData: resource.includes("json") ? { text: "A document.", needsAdmin: false } : undefined,
+        };
         const answer = { outcome: "expired", dryRun: body.dryRun, holdId: `hold of ${resource}`, ...facts };
         return { resource, answer: { ...answer, mayBeConnected: resource === connected || undefined }, error: null };
       });
@@ -30,6 +36,22 @@ function open(answer: (query: URLSearchParams) => LockList, connected?: string, 
   });
   show(<LocksSection />, { query: address });
   return () => seen.flatMap(({ body }) => (body?.dryRun === false ? [body] : []));
+}
+
+/** Opens the preview of all matches, which are stuck. */
+async function previewAll(names: readonly string[]) {
+  const locks = names.map((resource) => ({ ...lockView("held", HELD_SPECS, { resource }), status: "stuck" as const }));
+  const listBatches = open(() => lockList(locks));
+  await userEvent.click(await screen.findByLabelText("Select all"));
+  await userEvent.click(await screen.findByText(`Select all ${names.length} matches`));
+  await userEvent.keyboard("{Enter}");
+  await userEvent.click(await screen.findByText("holder crashed", {}, { timeout: 10_000 }));
+  return async (count: number) => {
+    await userEvent.type(screen.getByLabelText(/to confirm/), `${count}`);
+    await userEvent.click(screen.getByText(`Force-expire ${count}`));
+    await screen.findByText(`${count} force-expired`);
+    return listBatches()[0]?.items;
+  };
 }
 
 const listMatches = (query: URLSearchParams): LockList =>
@@ -45,9 +67,9 @@ describe("selecting all of a list", { timeout: 20_000 }, () => {
     await userEvent.click(await screen.findByLabelText("Select all"));
     await userEvent.click(await screen.findByText("Select all 501 matches"));
     await userEvent.keyboard("{Enter}");
-    expect((await screen.findByLabelText<HTMLInputElement>("499 stuck", {}, { timeout: 10_000 })).checked).toBe(true);
-    expect(screen.getByLabelText("499 stuck").parentElement?.textContent).toBe("499 stuckorders:*");
-    expect(screen.getByText("Skipped: 1 cannot be told from a later hold")).toBeTruthy();
+    expect((await screen.findByLabelText<HTMLInputElement>("500 stuck", {}, { timeout: 10_000 })).checked).toBe(true);
+    expect(screen.getByLabelText("500 stuck").parentElement?.textContent).toBe("500 stuckorders:*");
+    expect(screen.getByText("1 skipped")).toBeTruthy();
     expect(screen.getByText(/eu spared no lock/)).toBeTruthy();
     await userEvent.click(screen.getByText("holder crashed"));
     await userEvent.type(screen.getByLabelText(/to confirm/), "499");
@@ -59,6 +81,26 @@ describe("selecting all of a list", { timeout: 20_000 }, () => {
     await screen.findByText("499 force-expired");
     const expected = matches.slice(2).map(({ resource }) => ({ resource, holdId: `hold of ${resource}` }));
     expect(listBatches()).toMatchObject([{ items: expected, statuses: ["stuck"] }]);
+  });
+
+  it.each([false, true])("includes keys that may be data only on the operator's word: %s", async (isLock) => {
+    const confirm = await previewAll(["lock:1", "lock:2", "lock:json1", "lock:json2"]);
+    const areLocks = screen.getByLabelText("The keys that may be data are locks (2 locks)");
+    if (isLock) await userEvent.click(areLocks);
+    const data = isLock ? ["lock:json1", "lock:json2"].map((resource) => ({ resource, isLock })) : [];
+    expect(await confirm(2 + data.length)).toMatchObject([{ resource: "lock:1" }, { resource: "lock:2" }, ...data]);
+  });
+
+  it("leaves out an unchecked family and an unchecked lock, and selects nothing afterward", async () => {
+    const kept = ["lock:import:70", "lock:import:71"];
+    const confirm = await previewAll(["eu:lock:import:1", "lock:import:7", ...kept]);
+    await userEvent.click(screen.getByLabelText("eu:lock:import:*"));
+    await userEvent.click(screen.getByLabelText("Include lock:import:7"));
+    const dialog = screen.getByRole("dialog");
+    dialog.scrollTop = 400;
+    expect(await confirm(2)).toMatchObject(kept.map((resource) => ({ resource })));
+    expect(dialog.scrollTop).toBe(0);
+    await waitFor(() => expect(screen.queryByText(/selected$/)).toBeNull());
   });
 
   it("leaves alone what a pattern matches only in another letter case, and counts it", async () => {
@@ -99,7 +141,7 @@ describe("selecting all of a list", { timeout: 20_000 }, () => {
     ]);
   });
 
-  it("says what to include if nothing is stuck, and takes an unverifiable hold only by choice", async () => {
+  it("says what to include if nothing is stuck, and takes an active holder only by choice", async () => {
     let isCleared = false;
     const listBatches = open((query) =>
       isCleared ? lockList([]) : lockList(many.slice(0, query.get("limit") === "1000" ? 3 : 2), { total: 3 }),
@@ -111,8 +153,8 @@ describe("selecting all of a list", { timeout: 20_000 }, () => {
     await userEvent.keyboard("{Enter}");
     await screen.findByText(/^No hold is included yet/, {}, { timeout: 10_000 });
     expect(screen.queryByText("Force-expire 0")).toBeNull();
-    await userEvent.click(screen.getByLabelText("2 held"));
-    await userEvent.click(screen.getByLabelText("Skip the check for a new holder (1 hold)"));
+    await userEvent.click(screen.getByLabelText("3 held"));
+    await userEvent.click(screen.getByLabelText("Accept an active holder, or a later holder with this value (1 lock)"));
     await userEvent.click(screen.getByText("holder crashed"));
     await userEvent.type(screen.getByLabelText(/to confirm/), "3");
     isCleared = true;
@@ -131,7 +173,7 @@ describe("selecting all of a list", { timeout: 20_000 }, () => {
     open(listMatches);
     await userEvent.click(await screen.findByLabelText("Select all"));
     await userEvent.click(await screen.findByText("Select all 501 matches"));
-    await userEvent.click(screen.getByLabelText(/^Select orders:002 .*add -NAME to the search/));
+    await userEvent.click(screen.getByLabelText(/^Select orders:002 .*uncheck it in the preview/));
     expect(screen.getByText(/matches selected$/).textContent).toBe("All 501 matches selected");
     await userEvent.type(screen.getByLabelText("Search locks"), "o");
     await waitFor(() => expect(screen.queryByText(/selected$/)).toBeNull());
