@@ -2,7 +2,6 @@ import {
   capitalize,
   escapeInvisible,
   formatDuration,
-  groupedBy,
   type HolderClient,
   readableKey,
   resourceIdOf,
@@ -165,7 +164,7 @@ function formatNodeResult({
 
 /** One lock of a bulk action: `force-expired, holder ID 8f3a91c2 (a, b: key deleted; c: no reply)`. */
 function formatLock({ outcome, fingerprint, client, nodes }: Fields): string {
-  const byResult = groupedBy(Array.isArray(nodes) ? nodes.filter(isRecord) : [], formatNodeResult);
+  const byResult = Map.groupBy(Array.isArray(nodes) ? nodes.filter(isRecord) : [], formatNodeResult);
   const results = [...byResult].map(([result, on]) => `${on.map(({ node }) => node).join(", ")}: ${result}`).join("; ");
   const summary = joinParts([
     outcome !== undefined && formatValue("outcome", outcome),

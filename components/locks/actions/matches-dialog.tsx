@@ -4,7 +4,6 @@ import {
   DEFAULT_STATUSES,
   describeHolds,
   describeOmissions,
-  groupedBy,
   type HolderChoice,
   type HolderGroup,
   type ListFilter,
@@ -94,7 +93,7 @@ function MatchesForm({ verb, preview, confirm }: FormProps): ReactNode {
   const plan = planMatches(preview, included, choice, { activeHolders: true, areLocks: true });
   const { statuses, closed, connected } = plan;
   const planned = plan.targets.flatMap(({ resource }) => preview.dryRuns.get(resource) ?? []);
-  const families = [...groupedBy(planned, getFamily)].sort(([, a], [, b]) => b.length - a.length);
+  const families = [...Map.groupBy(planned, getFamily)].sort(([, a], [, b]) => b.length - a.length);
   const chosen = planned.filter((report) => !leftOutFamilies.has(getFamily(report)));
   const consent = useConsent(chosen, false);
   const accepted = new Set(consent.targets.map(({ resource }) => resource));

@@ -1,5 +1,5 @@
 import { type ComponentProps, type ReactNode, useState } from "react";
-import { countOf, groupedBy, readableKey } from "@/lib/contract";
+import { countOf, readableKey } from "@/lib/contract";
 import { type BulkItem, sendUndo, type UndoResult } from "@/lib/web";
 import { Button } from "../../ui/button";
 import { CloseButton, Dialog, DialogActions } from "../../ui/dialog";
@@ -77,7 +77,7 @@ function UndoSummary({ results }: { readonly results: readonly UndoResult[] }): 
           Restored {failed.length > 0 && `${restored.toLocaleString("en-US")} of `}
           {countOf(results.length, "key")}
         </p>
-        {[...groupedBy(failed, ({ problem }) => problem)].map(([problem, own]) => (
+        {[...Map.groupBy(failed, ({ problem }) => problem)].map(([problem, own]) => (
           <p key={problem}>
             <span className="font-mono text-[13px]">{listNames(own)}</span>: {problem}
           </p>

@@ -73,6 +73,7 @@ for (const [action, result] of [
     await page.getByRole("button", { name: `${action} all 2 locks…` }).click();
     const dialog = page.getByRole("dialog");
     await dialog.getByLabel("Reason").fill("worker is hung");
+    if (action === "Force-expire") await dialog.getByLabel("Accept an active holder (2 locks)").check();
     await dialog.getByLabel(/to confirm/).fill("2");
     await dialog.getByRole("button", { name: `${action} 2`, exact: true }).click();
     await expect(dialog).toContainText(`${result}`);

@@ -1,6 +1,5 @@
 // What the dialogs and the command line show of the situations in a preview.
 
-import { groupedBy } from "../../helpers/maps";
 import { capitalize } from "../../helpers/words";
 import type { ServerFinding } from "../../schemas/cluster/servers";
 import { type RemovalSituation, SITUATION_KINDS, type SituationStatement } from "../../schemas/locks/situation";
@@ -71,7 +70,7 @@ export function summarizeSituations(situations: readonly RemovalSituation[]): re
     const lead = statements.find(({ kind }) => kind !== "successor");
     return statements.filter((each) => each === lead || each.tone === "danger" || each.kind === "successor");
   });
-  const byKind = groupedBy(counted, ({ kind }) => kind);
+  const byKind = Map.groupBy(counted, ({ kind }) => kind);
   const lines = SITUATION_KINDS.flatMap((kind): Line[] => {
     const own = byKind.get(kind);
     if (own === undefined) return [];
@@ -94,7 +93,7 @@ export function summarizeSituations(situations: readonly RemovalSituation[]): re
 
 const CONSEQUENCES: Readonly<Partial<Record<Kind, string>>> = {
   may_be_data:
-    "If one is a session, credential or cache entry, this action destroys its value permanently. If one marks work as done, that work may run again.",
+    "If one is a session, credential or cache entry, this action destroys its value. If one marks work as done, that work may run again.",
   no_quorum: "Keys on the other nodes stay, and the holders may still be working.",
   alive: "If you remove the lock of a working holder, two workers may do the same job.",
 };

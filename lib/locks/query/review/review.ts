@@ -11,6 +11,7 @@ import {
   type Reader,
   type Review,
   type ReviewSign,
+  setBounded,
   suggestPattern,
 } from "@/lib/contract";
 import { isLockLibraryToken } from "@/lib/masters/layouts";
@@ -76,9 +77,7 @@ export class PossibleLocks {
     if (hasDataName(row)) return;
     const pattern = this.#suggest(resource);
     const names = this.#recent.get(pattern) ?? new Map();
-    names.delete(resource);
-    names.set(resource, { ...describeShape(row), goneAt: now });
-    if (names.size > RECENT_NAMES_MAX) names.delete(names.keys().next().value);
+    setBounded(names, resource, { ...describeShape(row), goneAt: now }, RECENT_NAMES_MAX);
     this.#recent.set(pattern, names);
   }
 
@@ -117,11 +116,8 @@ export class PossibleLocks {
 
   review(reader: Reader, now: number): Omit<Review, "readAt"> {
     const groups = new Map<string, Group>();
-    const groupOf = (pattern: string): Group => {
-      const group = groups.get(pattern) ?? { keys: 0, recent: 0, dataNames: 0, candidates: [] };
-      groups.set(pattern, group);
-      return group;
-    };
+    const groupOf = (pattern: string): Group =>
+      groups.getOrInsert(pattern, { keys: 0, recent: 0, dataNames: 0, candidates: [] });
     for (const rows of this.#rows.groups.list().flatMap((alike) => this.#split(alike, reader))) {
       const [first] = rows;
       // A new rule reaches the rows with their next assessment.
