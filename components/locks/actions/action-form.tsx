@@ -11,6 +11,7 @@ import { LocksTable, type RowChoice } from "./locks-table";
 import { NodeResults } from "./node-results";
 import { ACTIONS, confirmationFor, isApplied, listNodes } from "./outcomes";
 import { PreviewNotice } from "./preview-notice";
+import { toTarget } from "./refresh-preview";
 import { Situation } from "./situation";
 import { useConsent } from "./use-consent";
 
@@ -59,7 +60,9 @@ export function ActionForm({
   const { label, look, reasons } = ACTIONS[verb];
   const isFinishing = preview.some(({ item }) => item.oldKeysOnly);
   const isOneKey = only !== undefined && listNodes(only, "deleted").length === 1;
-  const count = only ? "" : ` ${targets.length.toLocaleString("en-US")}`;
+  const count = only || targets.length === 0 ? "" : ` ${targets.length.toLocaleString("en-US")}`;
+  // A command that went away with the last target would move the buttons. It asks for the same consent.
+  const commanded = targets.length > 0 ? targets : previewed.map(toTarget);
   const toCommand = (item: BulkItem): Command => {
     return [
       verb,
@@ -86,7 +89,7 @@ export function ActionForm({
       blocked={blocked}
       action={{ label: isFinishing ? `Delete the old ${isOneKey ? "key" : "keys"}` : label + count, look }}
       templates={reasons}
-      commands={isDatabaseDown ? [] : targets.map(toCommand)}
+      commands={isDatabaseDown ? [] : commanded.map(toCommand)}
       onAct={(reason) => onConfirm(reason, targets, others)}
     >
       <DatabaseNotice>

@@ -53,7 +53,7 @@ export function LocksTable({ reports, isPreview = false, stated = [], choice }: 
   const rows = reports.map((report) => {
     const facts = describe(report, isPreview);
     const own = (part: keyof Facts): string => (isApplied(report) && shared[part] !== "" ? "" : facts[part]);
-    const all = isPreview && report.answer !== null ? listWarnings(report.answer) : [];
+    const all = isPreview && report.answer !== null && report.outcome !== "skipped" ? listWarnings(report.answer) : [];
     const warnings = all.filter((text) => !stated.includes(text));
     return { report, holder: own("holder"), state: own("state"), detail: own("detail"), warnings };
   });
@@ -76,7 +76,7 @@ export function LocksTable({ reports, isPreview = false, stated = [], choice }: 
         aria-label={caption}
         // biome-ignore lint/a11y/noNoninteractiveTabindex: a scrollable region without controls is reached by the keyboard only so.
         tabIndex={0}
-        className="max-h-80 min-h-12 overflow-y-auto rounded-lg border border-line text-[13px] leading-[18px] sm:max-h-[clamp(18rem,100dvh-31rem,28rem)] [&_:is(td,th)]:py-0.5 [&_td]:align-top"
+        className={`max-h-80 min-h-12 ${choice ? "shrink-0" : ""} overflow-y-auto rounded-lg border border-line text-[13px] leading-[18px] sm:max-h-[clamp(18rem,100dvh-31rem,28rem)] [&_:is(td,th)]:py-0.5 [&_td]:align-top`}
       >
         <Paged items={shown} what="locks">
           {(page) => (

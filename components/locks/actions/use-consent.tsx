@@ -92,7 +92,7 @@ function useCheckbox(needing: Reports, isSingle: boolean, wasChecked: (item: Bul
   const covered = needing.filter(covers).length;
   const explainRest = (): string => {
     if (isSingle || covered === needing.length) return "";
-    if (covered === 0) return " They are left out unless you check this.";
+    if (covered === 0) return " Left out unless you check this.";
     return ` Left out: ${needing.length - covered} more since you checked this. To include them, check it anew.`;
   };
   const render = (label: string, hint: string): ReactNode =>

@@ -203,6 +203,9 @@ test("a search finds a folded session, but the count, an export and a bulk actio
   await expect(dialog).toContainText("Left alone: 30 keys named like sessions");
   for (const group of await dialog.getByRole("group", { name: "Holds to include" }).getByRole("checkbox").all())
     await group.check();
+  await page.setViewportSize({ width: 1280, height: 720 });
+  await expect(dialog.getByRole("list", { name: "Warnings" })).toBeVisible();
+  for (const field of ["Reason", /to confirm/]) await expect(dialog.getByLabel(field)).toBeInViewport({ ratio: 1 });
   await dialog.getByLabel("Reason").fill("the workers have stopped");
   await dialog.getByLabel(/to confirm/).fill("3");
   await dialog.getByRole("button", { name: /^Force-expire 3/ }).click();
