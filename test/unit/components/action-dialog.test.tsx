@@ -44,7 +44,8 @@ function refuse(details: object): Answer {
   return [{ code: "lock_changed", message: "Send another field.", requestId: "r-1", details }, 409];
 }
 
-const listActions = (seen: readonly SeenRequest[]) => seen.flatMap(({ body }) => (body.dryRun === false ? body : []));
+const listActions = (seen: readonly SeenRequest[]): SeenRequest["body"][] =>
+  seen.flatMap(({ body }) => (body.dryRun === false ? [body] : []));
 
 function Dialog() {
   return <LockDialog verb="force-expire" lock={detail} />;
