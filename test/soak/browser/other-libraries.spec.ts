@@ -133,6 +133,8 @@ test("a late console on a shared server finds crashed and hung holders and short
       child.kill("SIGKILL");
       await lock.getByRole("button", { name: "Force-expire…" }).click();
       await dialog.getByLabel("Reason").fill("its process is gone");
+      // A holder that has just renewed still counts as alive.
+      for (const accept of await dialog.getByLabel(/^Accept an active holder/).all()) await accept.check();
       await dialog.getByRole("button", { name: "Force-expire", exact: true }).click();
       await expect(dialog.getByText("Force-expired", { exact: true })).toBeVisible();
       await dialog.getByRole("button", { name: "Done" }).click();
