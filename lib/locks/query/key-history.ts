@@ -15,7 +15,7 @@ import {
 import { entriesByLock, readAction, type TokenRemoval } from "../holds/removals/operator-actions";
 import { measureBelievedValidityMs } from "../holds/validity/validity";
 import { epochOffsetOf, type ViewContext } from "../observe/context";
-import type { KeyFate, KeyQuery } from "../observe/mirror/continuity";
+import type { KeyFate } from "../observe/mirror/continuity";
 import { earliestEnd } from "../observe/mirror/key-state";
 import type { Mirror } from "../observe/mirror/mirror";
 import type { NodeWatch } from "../observe/mirror/watch";
@@ -29,7 +29,7 @@ interface KeyHistorySetup {
   readonly mirror: Mirror;
   readonly store: LockStore;
   readonly holders: Holders;
-  readonly traces: Pick<ServerTraces, "catchUp" | "readKeyFate">;
+  readonly traces: Pick<ServerTraces, "catchUp" | "wasDeletedSince">;
 }
 
 /** A lock's keys, compared with its force-expires. Times are monotonic milliseconds. */
@@ -59,10 +59,10 @@ export class KeyHistory {
   }
 
   /** What was seen of a key that was just read on one node, since a monotonic time. A trace can add a release. */
-  async readKeyWatch(query: KeyQuery, since: number): Promise<KeyWatch> {
-    const tracked = toKeyWatch(await this.#findWatch(query.node)?.readKeyFate(query.resource, since));
+  async readKeyWatch(node: string, resource: string, since: number): Promise<KeyWatch> {
+    const tracked = toKeyWatch(await this.#findWatch(node)?.readKeyFate(resource, since));
     if (tracked === "ended" || tracked === "unchanged") return tracked;
-    return (await this.#setup.traces.readKeyFate(query, since)) === "ended" ? "ended" : tracked;
+    return (await this.#setup.traces.wasDeletedSince(node, resource, since)) ? "ended" : tracked;
   }
 
   /** Whether a key is known to have ended or been written since a monotonic time, without asking its node. */

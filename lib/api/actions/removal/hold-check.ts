@@ -94,7 +94,7 @@ export class HoldCheck {
 
   async #readWatch({ master, hasTarget }: TargetNode): Promise<KeyWatch> {
     const { masters, inventory } = this.#context.cluster;
-    const { resource, identity, expiries } = this.#target;
+    const { resource, identity } = this.#target;
     const previewed = this.#previewed;
     const since = this.since - (previewed === null ? 0 : CLOCK_ERROR_MS);
     const own = inventory.keys.removals.findFate(master.id, resource, since);
@@ -103,9 +103,8 @@ export class HoldCheck {
     // A revoke's marker never repeats. The change that wrote it can be dated after a preview that already shows it.
     if (hasTarget && identity?.recognition.id === REVOKED_LAYOUT_ID) return "unchanged";
     if (!isDated || own === "ended") return own ?? "none";
-    const query = { node: master.id, resource, expiresAt: expiries.get(master) ?? null };
     const seen = hasTarget
-      ? await inventory.keys.readKeyWatch(query, since)
+      ? await inventory.keys.readKeyWatch(master.id, resource, since)
       : inventory.keys.findKeyWatch(master.id, resource, since);
     return seen === "none" ? (own ?? seen) : seen;
   }

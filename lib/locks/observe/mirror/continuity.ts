@@ -24,14 +24,6 @@ const NEVER = Number.NEGATIVE_INFINITY;
  */
 export type KeyFate = "ended" | "kept" | "unchanged" | "renewed" | "rewritten" | "gap";
 
-/** A key on one node, as a fresh reading found it. */
-export interface KeyQuery {
-  readonly node: string;
-  readonly resource: string;
-  /** Unix time in milliseconds on the node's clock; -1 without a TTL, null if unknown. */
-  readonly expiresAt: number | null;
-}
-
 /** What is known about the changes of one key. Times are monotonic milliseconds. */
 interface Entry {
   /** The key as read after its last reported change; null while it is gone. */

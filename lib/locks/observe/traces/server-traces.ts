@@ -4,7 +4,6 @@
 import type { Identification } from "@/lib/contract";
 import { type Clock, sleep } from "@/lib/engine/core";
 import type { Master } from "@/lib/masters";
-import type { KeyFate, KeyQuery } from "../mirror/continuity";
 import { earliestEnd, type KeyState } from "../mirror/key-state";
 import type { KeyInterest, ServerKeys } from "./server-keys";
 import { ServerTrace } from "./server-trace";
@@ -109,14 +108,12 @@ export class ServerTraces {
     return keys.readUntil >= now && this.findKey(node, resource)?.keys === keys;
   }
 
-  /** What an unbroken trace shows about a key from some time until its fresh reading; null without such a trace. */
-  async readKeyFate({ node, resource, expiresAt }: KeyQuery, since: number): Promise<KeyFate | null> {
-    const { keys, key } = this.findKey(node, resource) ?? {};
-    if (keys === undefined || key === undefined) return null;
-    const isCurrent = await this.catchUp(node, resource);
-    const fate = key.findFate(since, expiresAt);
-    const isUnbroken = isCurrent && key.completeFrom <= since && keys.showsScripts && keys.find(resource) === key;
-    return fate === "ended" || isUnbroken ? fate : null;
+  /** Whether a trace shows that a key was deleted between some time and now. */
+  async wasDeletedSince(node: string, resource: string, since: number): Promise<boolean> {
+    const key = this.findKey(node, resource)?.key;
+    if (key === undefined) return false;
+    await this.catchUp(node, resource);
+    return key.wasDeletedSince(since);
   }
 
   find(node: string, serverId: string): ServerTrace | undefined {

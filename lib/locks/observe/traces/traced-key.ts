@@ -28,11 +28,6 @@ import type { KeyEvent } from "./key-events";
 import { type ThreadWait, ThreadWaits } from "./thread-waits";
 
 const REMEMBERED_MAX = 32;
-/**
- * The number of earlier expiry times kept, since renewals can arrive between a reading and the trace catching up with
- * it.
- */
-const EXPIRIES_MAX = 8;
 /** A server reads its clock once for many commands, so an attempt this close to an expiry may have had either result. */
 const EXPIRY_ERROR_MS = 25;
 const NO_OUTCOMES = new Map();
@@ -48,7 +43,7 @@ export type TracedKeyView = Readonly<
     | "writtenAt"
     | "completeFrom"
     | "refusedAt"
-    | "findFate"
+    | "wasDeletedSince"
     | "explainNewValue"
     | "findFirstRelease"
     | "listRetrying"
@@ -85,8 +80,6 @@ export class TracedKey {
   #existsSince: number | null = null;
   #values: readonly string[] = [];
   #renewedBy: string | null = null;
-  /** The earlier expiry times of the latest value, on the server's clock. */
-  #expiries: number[] = [];
   /** The last expiry that an acquire may have followed, and the refusals just before it. */
   #expiredAt = Number.NEGATIVE_INFINITY;
   #refusedNearExpiry: readonly KeyUse[] = [];
@@ -139,19 +132,8 @@ export class TracedKey {
     return this.threadWaits?.list(now) ?? [];
   }
 
-  /**
-   * Whether the key was deleted since some time, or has existed throughout; null if the commands do not tell.
-   *
-   * @param readExpiry from a fresh reading, see `KeyQuery`. The key may have been renewed since.
-   */
-  findFate(since: number, readExpiry: number | null): "ended" | "kept" | null {
-    if (this.#deletedAt > since) return "ended";
-    const { until } = this.#model.latest ?? {};
-    if (this.#existsSince === null || this.#existsSince > since || until === undefined || readExpiry === null)
-      return null;
-    const agrees = (expiry: number): boolean =>
-      readExpiry < 0 ? expiry === Number.POSITIVE_INFINITY : Math.abs(expiry - readExpiry) <= EXPIRY_ERROR_MS;
-    return agrees(until) || this.#expiries.some(agrees) ? "kept" : null;
+  wasDeletedSince(since: number): boolean {
+    return this.#deletedAt > since;
   }
 
   /**
@@ -256,7 +238,6 @@ export class TracedKey {
     const { latest } = this.#model;
     this.#existsSince = latest === undefined ? null : at;
     this.#values = [...(latest?.values ?? [])];
-    this.#expiries = [];
     this.#renewedBy = null;
     this.hasKnownWriter = false;
   }
@@ -304,7 +285,6 @@ export class TracedKey {
 
   /** Reports a change of the expiry. `before` and `after` are expiry times on the server's clock. */
   #reportTtl(use: KeyUse, before: number, after: number, events: KeyEvent[]): void {
-    if (this.#expiries.push(before) > EXPIRIES_MAX) this.#expiries.shift();
     const rewritten = use.effects.find(({ kind }) => kind === "update")?.value;
     events.push({ kind: "ttl_set", movedMs: after - before, hadTtl: Number.isFinite(before), rewritten });
   }
