@@ -50,7 +50,7 @@ async function startWorld(order: readonly number[]) {
     masters,
     stop: () => inventory.stop(),
     readLock: () => inventory.lookup.detail(LOCK, context.caller.person),
-    act: (body: object) => forceExpire.run(inputOf({ resource: LOCK }, { reason: "ended", ...body } as never), context),
+    act: (body: object) => forceExpire.run(inputOf({ resource: LOCK }, { reason: "ended", isLock: true, ...body } as never), context),
     async write(value: string, ttlMs: number, on = masters) {
       for (const master of on) if (master.fault === null) master.put(LOCK, value, ttlMs);
       await inventory.refresh([LOCK]);
@@ -77,7 +77,7 @@ test.each(HOLDERS.flatMap((holder) => NODES.map((nodes) => [holder, nodes] as co
         await until(async () => (await world.readLock()).verdict === "held", "the first hold");
         const missed = isReturned ? await world.stopNodes(minority) : [];
         const wasRemoved = isReturned || holder === "succeeded" || holder === "none";
-        if (wasRemoved) await world.act({ fingerprint: fingerprintOf(first), dryRun: false });
+        if (wasRemoved) await world.act({ fingerprint: fingerprintOf(first), expiry: "any", dryRun: false });
 
         // After an outage, the holder under test is the successor of the one that was removed.
         const current = holder === "none" ? null : wasRemoved ? next : first;
@@ -149,7 +149,7 @@ test("a key that was written again on a missed node is not taken for the old one
   const [value] = VALUES[2];
   await world.write(value, TTL_MS);
   await world.stopNodes(1);
-  await world.act({ fingerprint: fingerprintOf(value), dryRun: false });
+  await world.act({ fingerprint: fingerprintOf(value), expiry: "any", dryRun: false });
   await world.stopNodes(0);
   await world.write(value, TTL_MS / 2);
   const { missedKeys } = await world.readLock();
@@ -162,7 +162,7 @@ test("a lock names the nodes that a force-expire missed until its key is gone", 
   const [value] = VALUES[3];
   await world.write(value, TTL_MS);
   const [missed] = await world.stopNodes(1);
-  await world.act({ fingerprint: fingerprintOf(value), dryRun: false });
+  await world.act({ fingerprint: fingerprintOf(value), expiry: "any", dryRun: false });
   const whileDown = await world.readLock();
   await world.stopNodes(0);
   const whenBack = await world.readLock();
