@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import { FAMILY_MINUTES, type FamilyOf, type FamilySummary, groupedBy } from "@/lib/contract";
+import { FAMILY_MINUTES, type FamilyOf, type FamilySummary } from "@/lib/contract";
 import { isDatabaseFailure, type Store } from "@/lib/database";
 import { type Figures, findHoldMs, sumFigures } from "./figures";
 import { readSteps, type Slice, STEPS_MS } from "./stats-rows";
@@ -80,8 +80,8 @@ export class FamilyTrends {
       if (!this.#firstAcquires.has(pattern) && this.#firstAcquires.size < FIRST_ACQUIRES_MAX)
         this.#firstAcquires.set(pattern, at);
       const second = Math.floor(at / 1000) * 1000;
-      const counts = this.#acquires.get(second) ?? new Map<string, number>();
-      this.#acquires.set(second, counts.set(pattern, (counts.get(pattern) ?? 0) + 1));
+      const counts = this.#acquires.getOrInsertComputed(second, () => new Map());
+      counts.set(pattern, (counts.get(pattern) ?? 0) + 1);
     }
     for (const second of this.#acquires.keys()) if (Math.abs(now - second) > MINUTE_MS) this.#acquires.delete(second);
   }
@@ -136,7 +136,7 @@ export class FamilyTrends {
 
   #summarize(minutes: readonly Slice[], day: readonly Slice[], now: number): Trends {
     const group = (steps: readonly Slice[]) =>
-      groupedBy(
+      Map.groupBy(
         steps.flatMap(({ at, figures }) => Array.from(figures, ([pattern, each]) => ({ at, pattern, figures: each }))),
         ({ pattern }) => this.#familyOf(pattern),
       );
@@ -200,12 +200,11 @@ export class FamilyTrends {
     for (const [second, counts] of this.#acquires) {
       for (const [pattern, count] of counts) {
         const family = this.#familyOf(pattern);
-        const tally = byFamily.get(family) ?? { holds: 0, inMinute: 0, firstAt: second, lastAt: second };
+        const tally = byFamily.getOrInsert(family, { holds: 0, inMinute: 0, firstAt: second, lastAt: second });
         if (second >= from && second < until) tally.holds += count;
         tally.inMinute += count;
         tally.firstAt = Math.min(tally.firstAt, second);
         tally.lastAt = Math.max(tally.lastAt, second);
-        byFamily.set(family, tally);
       }
     }
     return new Map(
