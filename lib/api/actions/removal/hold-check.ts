@@ -54,11 +54,15 @@ export class HoldCheck {
     return { kind: "shown", expiries: given ?? (own === undefined ? [] : [own]) };
   }
 
-  /** The expiry times were read before: the watch covers the time until then, and the nodes refuse after a later write. */
-  async decide(nodes: readonly TargetNode[]): Promise<void> {
+  /**
+   * The expiry times were read before: the watch covers the time until then, and the nodes refuse after a later write.
+   *
+   * @param watched for a preview that has just started these watches, and so need not ask their nodes again
+   */
+  async decide(nodes: readonly TargetNode[], watched?: readonly Master[]): Promise<void> {
     const { resource, expiries, isEngineToken, isCounter } = this.#target;
     const acceptsActive = this.#request.expiry === "any";
-    const watches = await Promise.all(nodes.map((node) => this.#readWatch(node)));
+    const watches = await Promise.all(nodes.map((node) => this.#readWatch(node, watched)));
     for (const [index, node] of nodes.entries()) {
       const facts: KeyFacts = {
         record: this.findRecord(node),
@@ -96,7 +100,7 @@ export class HoldCheck {
     return old.kind === "expiry" && decision.kind === "untouched" ? { ...old, kind: "untouched" } : old;
   }
 
-  async #readWatch({ master, hasTarget }: TargetNode): Promise<KeyWatch> {
+  async #readWatch({ master, hasTarget }: TargetNode, watched?: readonly Master[]): Promise<KeyWatch> {
     const { masters, inventory } = this.#context.cluster;
     const { resource, identity } = this.#target;
     const previewed = this.#previewed;
@@ -107,10 +111,10 @@ export class HoldCheck {
     // A revoke's marker never repeats. The change that wrote it can be dated after a preview that already shows it.
     if (hasTarget && identity?.recognition.id === REVOKED_LAYOUT_ID) return "unchanged";
     if (!isDated || own === "ended") return own ?? "none";
-    const seen = hasTarget
+    const seen = hasTarget && watched === undefined
       ? await inventory.keys.readKeyWatch(master.id, resource, since)
       : inventory.keys.findKeyWatch(master.id, resource, since);
-    return seen === "none" ? (own ?? seen) : seen;
+    return seen === "none" ? (own ?? (watched?.includes(master) ? "unchanged" : seen)) : seen;
   }
 
   /** Uses the console's own clock if the node that dates the preview is not configured here. */

@@ -2,6 +2,7 @@
 
 import { sleep } from "@/lib/engine/core";
 import { isOneOf, NO_TTL } from "@/lib/locks";
+import type { Master } from "@/lib/masters";
 import type { ActionContext } from "../context";
 import { CLOCK_ERROR_MS, readClock } from "./hold-check";
 import { findExpiry } from "./key-ages";
@@ -16,6 +17,8 @@ export interface Preview {
   readonly expiries: Expiries;
   /** The watch vouches for the hold from this monotonic time on. */
   readonly since: number;
+  /** The nodes on which each change of the key will be seen. */
+  readonly watched: readonly Master[];
 }
 
 /**
@@ -50,7 +53,7 @@ export async function startPreview(context: ActionContext, request: RemovalReque
     const end = findExpiry(node) + readClock(context, master, resource) - clock.now();
     return time === NO_TTL ? !Number.isFinite(end) : isOneOf(time, [end], readAt - sentAt + TTL_ERROR_MS);
   };
-  const preview = { target, since, expiries };
+  const preview = { target, since, expiries, watched };
   if (isEngineToken) return preview;
   const unchanged = await Promise.all(nodes.map(isUnchanged));
   if (unchanged.every(Boolean)) return preview;
