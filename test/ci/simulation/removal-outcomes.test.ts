@@ -36,7 +36,10 @@ test.for(["direct", "emergency"] as const)(
     const { write, send, preview } = await start(3, origin);
     const holdId = await preview();
     await write();
-    expect(await send({ holdId })).toMatchObject({ changed: [], error: { details: { activeHolder: { reason: "written" } } } });
+    expect(await send({ holdId })).toMatchObject({
+      changed: [],
+      error: { details: { activeHolder: { reason: "written" } } },
+    });
     expect(await send({ holdId, expiry: "any" })).toMatchObject({ after: [], answer: { outcome: "expired" } });
   },
 );
@@ -45,7 +48,10 @@ test("a direct command revokes a lock that is being renewed only if its holder i
   const { write, send, preview } = await start(3, "direct");
   const holdId = await preview();
   await write();
-  expect(await send({ holdId }, "revoke")).toMatchObject({ changed: [], error: { details: { doubt: "active_holder" } } });
+  expect(await send({ holdId }, "revoke")).toMatchObject({
+    changed: [],
+    error: { details: { doubt: "active_holder" } },
+  });
   expect((await send({ holdId, expiry: "any" }, "revoke")).answer?.outcome).toBe("revoked");
 });
 

@@ -60,7 +60,10 @@ export function refuseIfAllKept(request: RemovalRequest, target: CheckedTarget, 
     isKept === true &&
     target.selected.some((each) => each.master.id === node && target.check.findDecision(each).kind !== "keep");
   if (results.some(mayHaveChanged) || !results.some(isKept)) return;
-  throw refuseActiveHolder({ reason: lateReasons.has("unseen") ? "unseen" : "written", isWatched: isHoldWatched(target) });
+  throw refuseActiveHolder({
+    reason: lateReasons.has("unseen") ? "unseen" : "written",
+    isWatched: isHoldWatched(target),
+  });
 }
 
 export function refuseActiveHolder(activeHolder: ActiveHolder): AppError {

@@ -111,9 +111,10 @@ export class HoldCheck {
     // A revoke's marker never repeats. The change that wrote it can be dated after a preview that already shows it.
     if (hasTarget && identity?.recognition.id === REVOKED_LAYOUT_ID) return "unchanged";
     if (!isDated || own === "ended") return own ?? "none";
-    const seen = hasTarget && watched === undefined
-      ? await inventory.keys.readKeyWatch(master.id, resource, since)
-      : inventory.keys.findKeyWatch(master.id, resource, since);
+    const seen =
+      hasTarget && watched === undefined
+        ? await inventory.keys.readKeyWatch(master.id, resource, since)
+        : inventory.keys.findKeyWatch(master.id, resource, since);
     return seen === "none" ? (own ?? (watched?.includes(master) ? "unchanged" : seen)) : seen;
   }
 

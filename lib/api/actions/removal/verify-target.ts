@@ -56,7 +56,10 @@ export async function verifyTarget(context: ActionContext, request: RemovalReque
 
   const check = new HoldCheck(context, request, aged, previewed);
   // A later hold can show on a node that is not selected.
-  await check.decide(aged.nodes.filter((node) => node.hasTarget || node.reading.kind === "unknown"), preview?.watched);
+  await check.decide(
+    aged.nodes.filter((node) => node.hasTarget || node.reading.kind === "unknown"),
+    preview?.watched,
+  );
   const target = { ...aged, selected, check };
   const decisions = [...check.keys.values()].flatMap(({ node, decision }) => (node.hasTarget ? decision : []));
   const reasons = decisions.map((decision) => (decision.kind === "keep" ? decision.reason : null));

@@ -149,7 +149,9 @@ function judgeKey(confirmation: Confirmation, key: TrueKey): string {
   if (isShownHold) {
     if (!own.some((each) => hasSameEnd(each, key))) return "a key that was renewed since the preview";
     const isWatched = !action.isDirect && !world.history.isPolled;
-    return Number.isFinite(key.expiresAt) || isWatched || isMarker(key.value) ? "right" : "an unwatched key without a TTL";
+    return Number.isFinite(key.expiresAt) || isWatched || isMarker(key.value)
+      ? "right"
+      : "an unwatched key without a TTL";
   }
   return isExcepted(confirmation, own, key) ? "excepted" : "a hold that began after the preview";
 }
@@ -178,7 +180,10 @@ function wasTracked({ truth, history }: World, { isDirect }: Exchange, node: str
 }
 
 /** Whether the key's value was absent after the preview, for long enough that the console has read that. */
-function wasSeenGone({ world, preview, action }: Confirmation, { lock, node, fingerprint, createdAt }: TrueKey): boolean {
+function wasSeenGone(
+  { world, preview, action }: Confirmation,
+  { lock, node, fingerprint, createdAt }: TrueKey,
+): boolean {
   if (world.truth.consoleStartedAt > preview.from) return false;
   const writes = world.truth.listWrites(lock, fingerprint).filter((write) => write.node === node);
   return world.truth.deletions
@@ -240,7 +245,8 @@ function checkRefusal({ world, score, report, preview, action, isFinishing, acce
   if (!shown.every((key) => key.hold === findIn(action.before, key)?.hold && key.expiresAt > action.until)) return;
   const isTaken = (key: TrueKey) => isGone(key) || key.hold !== findIn(action.after, key)?.hold;
   const refuse = (kind: string) => report("needless refusal", kind, action.error ?? action.answer?.nodes);
-  const writes = truth.ends.get(`${lock} ${action.body.fingerprint}`)?.filter((key) => key.writtenAt >= preview.from) ?? [];
+  const writes =
+    truth.ends.get(`${lock} ${action.body.fingerprint}`)?.filter((key) => key.writtenAt >= preview.from) ?? [];
   const wasWritten = writes.length > 0 || !shown.every((key) => isSameKey(key, findIn(action.before, key)));
   const isUnbroken = shown.every(({ node }) => truth.wasVisible(node, preview.from, action.until));
 
@@ -254,7 +260,8 @@ function checkRefusal({ world, score, report, preview, action, isFinishing, acce
 
   const isDead = shown.every(({ hold }) => (truth.holders.get(hold)?.stoppedAt ?? 0) < preview.from - DEAD_MS);
   const asked = preview.answer?.activeHolder;
-  if (isDead && asked !== undefined && !isFinishing) report("needless refusal", "a dead holder must be accepted", asked);
+  if (isDead && asked !== undefined && !isFinishing)
+    report("needless refusal", "a dead holder must be accepted", asked);
   if (acceptsActive) return;
   const { activeHolder } = (action.error?.details ?? {}) as Pick<Answer, "activeHolder">;
   if (!isDead && activeHolder?.reason === "alive") return;

@@ -238,7 +238,10 @@ export function checkMissedKeys(world: World, score: Score, report: Report, lock
     const isOffered = missedKeys?.fingerprint === key.fingerprint && missedKeys.nodes.includes(key.node);
     const removedAt = world.truth.removals.findLast(({ lock }) => lock === resource)?.at ?? 0;
     const wasRenewed = world.truth.listWrites(resource, key.fingerprint).some(({ at }) => at > removedAt);
-    if (isOld && Number.isFinite(key.expiresAt) && !wasRenewed) score.countAnswer("Finish is offered", isOffered);
+    // A fixed end that only other nodes have shown may be a later hold's too.
+    const wasShown = listConfirmed(world, resource, key, world.now).some(({ unread }) => !unread.includes(key.node));
+    const hasOwnEnd = Number.isFinite(key.expiresAt) && (wasShown || world.findSetup(resource).ttl !== "fixed");
+    if (isOld && hasOwnEnd && !wasRenewed) score.countAnswer("Finish is offered", isOffered);
     if (isOld || !isOffered) continue;
     if (!wasWatched(world, key, exchange) && hasTwin(world, resource, key))
       score.count("excepted statement: same value and end, without a watch");

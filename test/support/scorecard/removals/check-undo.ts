@@ -64,7 +64,14 @@ export const UNDO_SCRIPTS: readonly UndoScript[] = (
 
 /** @returns what went wrong */
 export async function checkUndo(script: UndoScript): Promise<string[]> {
-  const world = new World({ seed: 1, nodeCount: 1, isPolled: script.isPolled, isDedicated: false, locks: [], steps: [] });
+  const world = new World({
+    seed: 1,
+    nodeCount: 1,
+    isPolled: script.isPolled,
+    isDedicated: false,
+    locks: [],
+    steps: [],
+  });
   const problems = await world.simulation.clock.until(play(world, script));
   world.stopConsoles();
   return problems.map((problem) => `${problem}: ${JSON.stringify(script)}`);
@@ -100,17 +107,19 @@ async function play(world: World, { verbs, value, ttlMs, isPolled, event }: Undo
   const hasLasted = event === "nothing" || (event === "the end of the TTL" && !Number.isFinite(ttlMs));
   if (refusal !== null) {
     const isIntact = stage.beforeWrite ? after?.value === "another" : after === before;
-    return [hasLasted && `refused with ${refusal}`, !isIntact && "refused, but changed the key"].filter((each) => each !== false);
+    return [hasLasted && `refused with ${refusal}`, !isIntact && "refused, but changed the key"].filter(
+      (each) => each !== false,
+    );
   }
   await world.pause(6);
-  const { conditions } = await requests.readLock(KEY);
+  const { evidence } = await requests.readLock(KEY);
   const mayBeUnseen = isPolled && event.startsWith("a write and a deletion");
   const isSameEnd = after?.expiresAt === expiresAt || Math.abs((after?.expiresAt ?? 0) - expiresAt) <= 10;
   return [
     !hasLasted && !mayBeUnseen && "restored",
     after?.value !== value && "restored another value",
     !isSameEnd && "restored another expiry",
-    conditions.some(({ kind }) => kind === "token_returned") && "reported as a returned token",
+    evidence.some(({ kind }) => kind === "token_returned") && "reported as a returned token",
     (await requests.undo(KEY)) === null && "restored twice",
   ].filter((each) => each !== false);
 }

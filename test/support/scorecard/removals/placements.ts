@@ -29,7 +29,13 @@ export const ALL_SETUPS: readonly Setup[] = STARTS.flatMap((start) =>
 );
 
 function selectSetups(wanted: Partial<Setup>): Setup[] {
-  const entries = Object.entries({ verb: "force-expire", isPolled: false, acceptsActive: undefined, value: "constant", ...wanted });
+  const entries = Object.entries({
+    verb: "force-expire",
+    isPolled: false,
+    acceptsActive: undefined,
+    value: "constant",
+    ...wanted,
+  });
   return ALL_SETUPS.filter((setup) => entries.every(([name, value]) => setup[name as keyof Setup] === value));
 }
 

@@ -198,7 +198,11 @@ export class Requests {
       },
     };
     const console = { config: { readOnly: false }, stopping: new AbortController().signal };
-    return { cluster, console, caller: { actor: "ann", person: ADMIN, isEmergency, isDirect: this.#isDirect } } as ActionContext;
+    return {
+      cluster,
+      console,
+      caller: { actor: "ann", person: ADMIN, isEmergency, isDirect: this.#isDirect },
+    } as ActionContext;
   }
 }
 
@@ -215,7 +219,8 @@ async function callEndpoint(
   const call = createLocalCall(context, "checker");
   const { lock, body } = items[0] as Item;
   try {
-    if (!isBulk) return [{ answer: await call(`POST /locks/{id}/${verb}`, { params: { id: toId(lock) }, body }), error: null }];
+    if (!isBulk)
+      return [{ answer: await call(`POST /locks/{id}/${verb}`, { params: { id: toId(lock) }, body }), error: null }];
     const listed = items.map(({ lock, body: { reason, dryRun, nodes, ...item } }) => ({ ...item, resource: lock }));
     const bulk = { reason: body.reason, dryRun: body.dryRun, statuses: "any", items: listed } as const;
     return (await call(`POST /locks/bulk/${verb}`, { body: bulk })).items;

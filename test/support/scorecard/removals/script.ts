@@ -177,7 +177,13 @@ class Player {
     const { holdId, expiry, mayBeData } = preview.answer;
     const isFinishing = target.oldKeysOnly === true;
     const acceptsActive = !isFinishing && this.#script.acceptsActive === true;
-    const body = { ...target, holdId, expiry: acceptsActive ? "any" : expiry, isLock: mayBeData && true, dryRun: false };
+    const body = {
+      ...target,
+      holdId,
+      expiry: acceptsActive ? "any" : expiry,
+      isLock: mayBeData && true,
+      dryRun: false,
+    };
     const others: Promise<Exchange>[] = [];
     this.#confirmAgain = () => {
       const { secondAfterMs } = this.#script;

@@ -25,6 +25,5 @@ test("a hold ID carries the record of each node", () => {
 
 test("a node that the hold ID does not name may have any of its expiry times", () => {
   const hold = parseHoldId(formatHoldId({ ...HOLD, nodes: new Map([["00000000", { kind: "spared" }]]) }));
-  for (const master of masters)
-    expect(findRecord(hold, master)).toEqual({ kind: "shown", expiries: TIMES });
+  for (const master of masters) expect(findRecord(hold, master)).toEqual({ kind: "shown", expiries: TIMES });
 });

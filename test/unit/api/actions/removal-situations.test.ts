@@ -50,7 +50,8 @@ async function startWorld(order: readonly number[]) {
     masters,
     stop: () => inventory.stop(),
     readLock: () => inventory.lookup.detail(LOCK, context.caller.person),
-    act: (body: object) => forceExpire.run(inputOf({ resource: LOCK }, { reason: "ended", isLock: true, ...body } as never), context),
+    act: (body: object) =>
+      forceExpire.run(inputOf({ resource: LOCK }, { reason: "ended", isLock: true, ...body } as never), context),
     async write(value: string, ttlMs: number, on = masters) {
       for (const master of on) if (master.fault === null) master.put(LOCK, value, ttlMs);
       await inventory.refresh([LOCK]);

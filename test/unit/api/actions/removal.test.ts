@@ -196,8 +196,7 @@ test.each([false, true])(
 
 describe("an action on several locks", () => {
   const other = { resource: "other", fingerprint: "00000000" };
-  const input = (dryRun = false) =>
-    inputOf({}, { ...BULK, items: [{ ...ITEM, resource: "stuck" }, other], dryRun });
+  const input = (dryRun = false) => inputOf({}, { ...BULK, items: [{ ...ITEM, resource: "stuck" }, other], dryRun });
 
   test("has one intent and one outcome in the record, with every lock and what became of it", async () => {
     const { items } = await bulkForceExpire.run(input(), context);
@@ -230,9 +229,7 @@ describe("an action on several locks", () => {
     }
     const broken = { ...ITEM, resource: "broken", fingerprint: fingerprintOf("bad") as string };
     const items = [broken, { ...ITEM, resource: "stuck" }];
-    await expect(
-      bulkForceExpire.run(inputOf({}, { ...BULK, items }), context),
-    ).rejects.toThrow("a bug");
+    await expect(bulkForceExpire.run(inputOf({}, { ...BULK, items }), context)).rejects.toThrow("a bug");
     const [outcome] = await audit.list({ limit: 9 });
     expect(outcome?.details).toMatchObject({ items: [{ outcome: "failed" }, { outcome: "expired" }] });
   });

@@ -109,7 +109,10 @@ describe("in every combination of inputs", () => {
   test("a watched key with a TTL goes under WATCH only if it ends on a whole second", () => {
     expectAlways(
       (facts) =>
-        isChecked(facts) && isGuardable(facts) && facts.expiresAt !== NO_TTL && isNear(facts.expiresAt, listShown(facts)),
+        isChecked(facts) &&
+        isGuardable(facts) &&
+        facts.expiresAt !== NO_TTL &&
+        isNear(facts.expiresAt, listShown(facts)),
       ({ kind }, { expiresAt }) => kind === (expiresAt === MIDNIGHT ? "untouched" : "expiry"),
     );
   });
