@@ -19,6 +19,13 @@ test("an undo restores the first value and expiry, and only to a key that nobody
   expect(problems).toEqual([]);
 });
 
+test("the checker notices if a restored token is reported as returned", async () => {
+  const problems = await checkUndo(UNDO_SCRIPTS[0] ?? expect.unreachable(), {
+    changeEntry: (entry) => (entry.action === "lock.restored" ? { ...entry, details: {} } : entry),
+  });
+  expect(problems).toEqual([expect.stringContaining("reported as a returned token")]);
+});
+
 const USUAL = {
   verb: "force-expire",
   nodeCount: 1,
@@ -209,7 +216,7 @@ test.for(["a before finish", "a finish change 1"])(
 
 test("at maxclients, a key without a TTL goes only if an active holder is accepted", async () => {
   const script = { ...USUAL, ttl: "none", events: [["a before confirmation", "maxclients"]] } as const;
-  expect((await playScript(script, new Score())).format()).toContain("confirmation by console: none");
+  expect((await playScript(script, new Score())).format()).toMatch(/confirmation by console: lock_changed.*--expiry any/);
   const accepted = await playScript({ ...script, acceptsActive: true }, new Score());
   expect(accepted.format()).toContain("confirmation by console: expired");
 });

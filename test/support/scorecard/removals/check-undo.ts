@@ -4,7 +4,7 @@ import { fingerprintOf } from "@/lib/engine/redis";
 import type { SimulatedMaster } from "../simulated-master";
 import type { Network } from "./connection";
 import { Dice } from "./history";
-import { Requests, type Verb } from "./requests";
+import { type Mutant, Requests, type Verb } from "./requests";
 import { World } from "./world";
 
 const KEY = "lock:job";
@@ -63,7 +63,7 @@ export const UNDO_SCRIPTS: readonly UndoScript[] = (
 );
 
 /** @returns what went wrong */
-export async function checkUndo(script: UndoScript): Promise<string[]> {
+export async function checkUndo(script: UndoScript, mutant: Mutant = {}): Promise<string[]> {
   const world = new World({
     seed: 1,
     nodeCount: 1,
@@ -72,12 +72,12 @@ export async function checkUndo(script: UndoScript): Promise<string[]> {
     locks: [],
     steps: [],
   });
-  const problems = await world.simulation.clock.until(play(world, script));
+  const problems = await world.simulation.clock.until(play(world, script, mutant));
   world.stopConsoles();
   return problems.map((problem) => `${problem}: ${JSON.stringify(script)}`);
 }
 
-async function play(world: World, { verbs, value, ttlMs, isPolled, event }: UndoScript): Promise<string[]> {
+async function play(world: World, { verbs, value, ttlMs, isPolled, event }: UndoScript, mutant: Mutant): Promise<string[]> {
   const master = world.simulation.masters[0] as SimulatedMaster;
   const stage: Stage = { world, master, value };
   const network: Network = async (_, kind, run) => {
@@ -86,7 +86,7 @@ async function play(world: World, { verbs, value, ttlMs, isPolled, event }: Undo
     run();
     return null;
   };
-  const requests = new Requests(world, new Dice(1), "console", {}, network);
+  const requests = new Requests(world, new Dice(1), "console", mutant, network);
   master.set(KEY, value, ttlMs);
   const expiresAt = world.now + ttlMs;
   await world.startConsole();
@@ -111,6 +111,9 @@ async function play(world: World, { verbs, value, ttlMs, isPolled, event }: Undo
       (each) => each !== false,
     );
   }
+  // Only a token with a new expiry can count as returned.
+  await world.pause(2);
+  master.set(KEY, value, 2 * ttlMs);
   await world.pause(6);
   const { evidence } = await requests.readLock(KEY);
   const mayBeUnseen = isPolled && event.startsWith("a write and a deletion");
