@@ -15,6 +15,8 @@ const SIMILAR_END_MS = 1000;
 const NOTICE_MS = 100;
 /** A holder that has stopped for this long is no longer called alive or renewing. */
 const DEAD_MS = 15_000;
+/** A renewal is late after the longest interval times this. */
+const LATE_FACTOR = 1.5;
 
 /** The only deletion of a later hold that docs/limits.md allows. */
 export const EXCEPTED_DELETION = "excepted deletion: the same value and end, which no watch has seen";
@@ -258,10 +260,18 @@ function checkRefusal({ world, score, report, preview, action, isFinishing, acce
   const isTracked = !action.isDirect && !world.history.isPolled && isUnbroken && shown.every(isGuardable);
   if (wasWritten || !(isTracked || shown.every(({ expiresAt }) => Number.isFinite(expiresAt)))) return;
 
-  const isDead = shown.every(({ hold }) => (truth.holders.get(hold)?.stoppedAt ?? 0) < preview.from - DEAD_MS);
+  const stoppedAt = Math.max(...shown.map(({ hold }) => truth.holders.get(hold)?.stoppedAt ?? 0));
+  const isDead = stoppedAt < preview.from - DEAD_MS;
   const asked = preview.answer?.activeHolder;
-  if (isDead && asked !== undefined && !isFinishing)
-    report("needless refusal", "a dead holder must be accepted", asked);
+  if (isDead && asked !== undefined && !isFinishing) {
+    // A gap between two renewals that were seen counts as an interval, so the next one is late only after a longer time.
+    const gapsMs = [...truth.gaps, ...truth.partitions]
+      .filter(({ from, until }) => from < stoppedAt && shown.some(({ createdAt }) => createdAt < until))
+      .reduce((sum, { from, until }) => sum + until - from, 0);
+    if (asked.reason === "renewing" && stoppedAt > preview.from - DEAD_MS - LATE_FACTOR * gapsMs)
+      score.count("excepted statement: a dead holder still counts as renewing, after a gap");
+    else report("needless refusal", "a dead holder must be accepted", asked);
+  }
   if (acceptsActive) return;
   const { activeHolder } = (action.error?.details ?? {}) as Pick<Answer, "activeHolder">;
   if (!isDead && activeHolder?.reason === "alive") return;
