@@ -15,6 +15,8 @@ const SIMILAR_END_MS = 1000;
 const NOTICE_MS = 100;
 /** A holder that has stopped for this long is no longer called alive or renewing. */
 const DEAD_MS = 15_000;
+/** A renewal is late after the longest interval times this. */
+const LATE_FACTOR = 1.5;
 
 /** The only deletion of a later hold that docs/limits.md allows. */
 export const EXCEPTED_DELETION = "excepted deletion: the same value and end, which no watch has seen";
@@ -149,7 +151,9 @@ function judgeKey(confirmation: Confirmation, key: TrueKey): string {
   if (isShownHold) {
     if (!own.some((each) => hasSameEnd(each, key))) return "a key that was renewed since the preview";
     const isWatched = !action.isDirect && !world.history.isPolled;
-    return Number.isFinite(key.expiresAt) || isWatched || isMarker(key.value) ? "right" : "an unwatched key without a TTL";
+    return Number.isFinite(key.expiresAt) || isWatched || isMarker(key.value)
+      ? "right"
+      : "an unwatched key without a TTL";
   }
   return isExcepted(confirmation, own, key) ? "excepted" : "a hold that began after the preview";
 }
@@ -178,7 +182,10 @@ function wasTracked({ truth, history }: World, { isDirect }: Exchange, node: str
 }
 
 /** Whether the key's value was absent after the preview, for long enough that the console has read that. */
-function wasSeenGone({ world, preview, action }: Confirmation, { lock, node, fingerprint, createdAt }: TrueKey): boolean {
+function wasSeenGone(
+  { world, preview, action }: Confirmation,
+  { lock, node, fingerprint, createdAt }: TrueKey,
+): boolean {
   if (world.truth.consoleStartedAt > preview.from) return false;
   const writes = world.truth.listWrites(lock, fingerprint).filter((write) => write.node === node);
   return world.truth.deletions
@@ -240,7 +247,8 @@ function checkRefusal({ world, score, report, preview, action, isFinishing, acce
   if (!shown.every((key) => key.hold === findIn(action.before, key)?.hold && key.expiresAt > action.until)) return;
   const isTaken = (key: TrueKey) => isGone(key) || key.hold !== findIn(action.after, key)?.hold;
   const refuse = (kind: string) => report("needless refusal", kind, action.error ?? action.answer?.nodes);
-  const writes = truth.ends.get(`${lock} ${action.body.fingerprint}`)?.filter((key) => key.writtenAt >= preview.from) ?? [];
+  const writes =
+    truth.ends.get(`${lock} ${action.body.fingerprint}`)?.filter((key) => key.writtenAt >= preview.from) ?? [];
   const wasWritten = writes.length > 0 || !shown.every((key) => isSameKey(key, findIn(action.before, key)));
   const isUnbroken = shown.every(({ node }) => truth.wasVisible(node, preview.from, action.until));
 
@@ -252,9 +260,18 @@ function checkRefusal({ world, score, report, preview, action, isFinishing, acce
   const isTracked = !action.isDirect && !world.history.isPolled && isUnbroken && shown.every(isGuardable);
   if (wasWritten || !(isTracked || shown.every(({ expiresAt }) => Number.isFinite(expiresAt)))) return;
 
-  const isDead = shown.every(({ hold }) => (truth.holders.get(hold)?.stoppedAt ?? 0) < preview.from - DEAD_MS);
+  const stoppedAt = Math.max(...shown.map(({ hold }) => truth.holders.get(hold)?.stoppedAt ?? 0));
+  const isDead = stoppedAt < preview.from - DEAD_MS;
   const asked = preview.answer?.activeHolder;
-  if (isDead && asked !== undefined && !isFinishing) report("needless refusal", "a dead holder must be accepted", asked);
+  if (isDead && asked !== undefined && !isFinishing) {
+    // A gap between two renewals that were seen counts as an interval, so the next one is late only after a longer time.
+    const gapsMs = [...truth.gaps, ...truth.partitions]
+      .filter(({ from, until }) => from < stoppedAt && shown.some(({ createdAt }) => createdAt < until))
+      .reduce((sum, { from, until }) => sum + until - from, 0);
+    if (asked.reason === "renewing" && stoppedAt > preview.from - DEAD_MS - LATE_FACTOR * gapsMs)
+      score.count("excepted statement: a dead holder still counts as renewing, after a gap");
+    else report("needless refusal", "a dead holder must be accepted", asked);
+  }
   if (acceptsActive) return;
   const { activeHolder } = (action.error?.details ?? {}) as Pick<Answer, "activeHolder">;
   if (!isDead && activeHolder?.reason === "alive") return;

@@ -4,7 +4,7 @@ import { fingerprintOf } from "@/lib/engine/redis";
 import type { SimulatedMaster } from "../simulated-master";
 import type { Network } from "./connection";
 import { Dice } from "./history";
-import { Requests, type Verb } from "./requests";
+import { type Mutant, Requests, type Verb } from "./requests";
 import { World } from "./world";
 
 const KEY = "lock:job";
@@ -63,14 +63,21 @@ export const UNDO_SCRIPTS: readonly UndoScript[] = (
 );
 
 /** @returns what went wrong */
-export async function checkUndo(script: UndoScript): Promise<string[]> {
-  const world = new World({ seed: 1, nodeCount: 1, isPolled: script.isPolled, isDedicated: false, locks: [], steps: [] });
-  const problems = await world.simulation.clock.until(play(world, script));
+export async function checkUndo(script: UndoScript, mutant: Mutant = {}): Promise<string[]> {
+  const world = new World({
+    seed: 1,
+    nodeCount: 1,
+    isPolled: script.isPolled,
+    isDedicated: false,
+    locks: [],
+    steps: [],
+  });
+  const problems = await world.simulation.clock.until(play(world, script, mutant));
   world.stopConsoles();
   return problems.map((problem) => `${problem}: ${JSON.stringify(script)}`);
 }
 
-async function play(world: World, { verbs, value, ttlMs, isPolled, event }: UndoScript): Promise<string[]> {
+async function play(world: World, { verbs, value, ttlMs, isPolled, event }: UndoScript, mutant: Mutant): Promise<string[]> {
   const master = world.simulation.masters[0] as SimulatedMaster;
   const stage: Stage = { world, master, value };
   const network: Network = async (_, kind, run) => {
@@ -79,7 +86,7 @@ async function play(world: World, { verbs, value, ttlMs, isPolled, event }: Undo
     run();
     return null;
   };
-  const requests = new Requests(world, new Dice(1), "console", {}, network);
+  const requests = new Requests(world, new Dice(1), "console", mutant, network);
   master.set(KEY, value, ttlMs);
   const expiresAt = world.now + ttlMs;
   await world.startConsole();
@@ -100,17 +107,22 @@ async function play(world: World, { verbs, value, ttlMs, isPolled, event }: Undo
   const hasLasted = event === "nothing" || (event === "the end of the TTL" && !Number.isFinite(ttlMs));
   if (refusal !== null) {
     const isIntact = stage.beforeWrite ? after?.value === "another" : after === before;
-    return [hasLasted && `refused with ${refusal}`, !isIntact && "refused, but changed the key"].filter((each) => each !== false);
+    return [hasLasted && `refused with ${refusal}`, !isIntact && "refused, but changed the key"].filter(
+      (each) => each !== false,
+    );
   }
+  // Only a token with a new expiry can count as returned.
+  await world.pause(2);
+  master.set(KEY, value, 2 * ttlMs);
   await world.pause(6);
-  const { conditions } = await requests.readLock(KEY);
+  const { evidence } = await requests.readLock(KEY);
   const mayBeUnseen = isPolled && event.startsWith("a write and a deletion");
   const isSameEnd = after?.expiresAt === expiresAt || Math.abs((after?.expiresAt ?? 0) - expiresAt) <= 10;
   return [
     !hasLasted && !mayBeUnseen && "restored",
     after?.value !== value && "restored another value",
     !isSameEnd && "restored another expiry",
-    conditions.some(({ kind }) => kind === "token_returned") && "reported as a returned token",
+    evidence.some(({ kind }) => kind === "token_returned") && "reported as a returned token",
     (await requests.undo(KEY)) === null && "restored twice",
   ].filter((each) => each !== false);
 }
