@@ -15,7 +15,9 @@ function expireRenewed(more: object) {
   onTestFinished(() => session.direct.cluster.inventory.stop());
   const call = (async (_: string, { body }: { body: { dryRun: boolean; expiry?: string } }) => {
     if (!body.dryRun && body.expiry !== "any")
-      throw new AppError("lock_changed", "Moved.", { details: { doubt: "active_holder", activeHolder: { reason: "written", isWatched: false } } });
+      throw new AppError("lock_changed", "Moved.", {
+        details: { doubt: "active_holder", activeHolder: { reason: "written", isWatched: false } },
+      });
     return { outcome: "expired", nodes: [], dryRun: body.dryRun, oldHolderMayActForMs: 0, freeFromMs: 0 };
   }) as unknown as typeof session.call;
   const output = { isTerminal: true, print: () => {}, note: () => {}, answer: () => {} };

@@ -221,7 +221,9 @@ function checkOptions({ words, values, output }: Arguments): void {
       "Nothing was done. Preview with --dry-run, then run the command with --yes and --count that it prints.",
     );
   if (values["dry-run"] !== true && isUnattended && (values.expiry ?? values["is-lock"]) && !values.preview)
-    throw new UsageError("--expiry any and --is-lock cover only the holds of a dry run. Add the --preview that it prints.");
+    throw new UsageError(
+      "--expiry any and --is-lock cover only the holds of a dry run. Add the --preview that it prints.",
+    );
 }
 
 /** Takes the API's names and the labels, such as `possibly_held` or `unknown`. */

@@ -15,7 +15,11 @@ async function startWithHolder(ttlMs: number) {
   const [worker, token] = [await connectWorker(world.servers.map(({ url }) => url)), newToken()];
   await worker.acquire(LOCK, token, ttlMs);
   const act = async (verb: "revoke" | "force-expire") => {
-    const body = { fingerprint: (await watching.read(LOCK)).holder?.fingerprint ?? "", expiry: "any", reason: "It hangs." };
+    const body = {
+      fingerprint: (await watching.read(LOCK)).holder?.fingerprint ?? "",
+      expiry: "any",
+      reason: "It hangs.",
+    };
     return watching.call(`POST /locks/{id}/${verb}`, { params: { id: resourceIdOf(LOCK) }, body });
   };
   const readResolved = async () => {

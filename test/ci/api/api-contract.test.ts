@@ -123,7 +123,12 @@ describe("a lock", () => {
   test("POST /locks/bulk/force-expire answers item by item", async () => {
     const { fingerprint } = await taken("bulk:1");
     const items = ["bulk:1", "bulk:2"].map((resource) => ({ resource, fingerprint }));
-    const { data } = await ask("POST /locks/bulk/force-expire", { items, statuses: "any", reason: "clean up", dryRun: false });
+    const { data } = await ask("POST /locks/bulk/force-expire", {
+      items,
+      statuses: "any",
+      reason: "clean up",
+      dryRun: false,
+    });
     expect(data.items).toMatchObject([{ answer: { outcome: "expired" } }, { error: { code: "lock_changed" } }]);
   });
 });

@@ -33,7 +33,11 @@ async function forceExpire(fault: () => unknown) {
   const { inventory } = await getCluster();
   const refresh = vi.spyOn(inventory.servers, "refresh").mockImplementationOnce(async () => void (await fault()));
   onTestFinished(() => refresh.mockRestore());
-  const body = { items: KEYS.map((resource) => ({ resource, fingerprint: FINGERPRINT, expiry: "any" })), statuses: "any", reason: "stuck jobs" };
+  const body = {
+    items: KEYS.map((resource) => ({ resource, fingerprint: FINGERPRINT, expiry: "any" })),
+    statuses: "any",
+    reason: "stuck jobs",
+  };
   return (await (await callApi("locks/bulk/force-expire", { method: "POST", body })).json()).data.items;
 }
 

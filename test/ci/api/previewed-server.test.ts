@@ -98,7 +98,11 @@ function send(value: string, body: object): Promise<Response> {
 }
 
 /** Writes and previews the key. @returns a function that confirms the preview */
-async function preview({ client }: TestServer, value = "locked", ttl = false): Promise<(expiry?: "any") => Promise<Response>> {
+async function preview(
+  { client }: TestServer,
+  value = "locked",
+  ttl = false,
+): Promise<(expiry?: "any") => Promise<Response>> {
   await (ttl ? client.set(KEY, value, "EX", 600) : client.set(KEY, value));
   await untilWatched();
   const { holdId } = await dataOf(send(value, { dryRun: true }), forceExpireAnswerSchema);

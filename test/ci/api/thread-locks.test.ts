@@ -162,7 +162,11 @@ test("a force-expire of a reentrant lock waits for its lowest count", async () =
   // The thread is at work when the request arrives, and enters again just before the first attempt to delete.
   await thread.lock();
   const reentered = new Promise((resolve) => beforeNextDelete(() => thread.lock().then(resolve)));
-  const results = await Promise.all([expire("any"), unlockWhileConsoleWaits(), reentered.then(unlockWhileConsoleWaits)]);
+  const results = await Promise.all([
+    expire("any"),
+    unlockWhileConsoleWaits(),
+    reentered.then(unlockWhileConsoleWaits),
+  ]);
   expect(results).toMatchObject([{ outcome: "expired" }, true, true]);
 });
 

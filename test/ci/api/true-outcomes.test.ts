@@ -105,7 +105,10 @@ test("an outcome is true, in the answer and in the audit log, whatever fails dur
         ? null
         : findCount(id, name),
     );
-    const answer = await call(route, { params, body: { ...body, holdId: preview?.holdId, expiry: preview && !preview.activeHolder ? undefined : "any" } })
+    const answer = await call(route, {
+      params,
+      body: { ...body, holdId: preview?.holdId, expiry: preview && !preview.activeHolder ? undefined : "any" },
+    })
       .catch((error) => (AppError.is(error) ? { outcome: "refused", nodes: [] } : Promise.reject(error)))
       .finally(() => vi.restoreAllMocks());
 

@@ -185,7 +185,16 @@ describe("the command line", () => {
     onTestFinished(() => waiter.disconnect());
     await waiter.subscribe(`redisson_lock__channel:{settle}:${living}`);
     const nodes = ["--nodes", url.replace("//", "//mute:secret@")];
-    const words = ["force-expire", "settle", "--holder", fingerprintOf(holder), "--expiry=any", "--reason", "stuck", "--yes"];
+    const words = [
+      "force-expire",
+      "settle",
+      "--holder",
+      fingerprintOf(holder),
+      "--expiry=any",
+      "--reason",
+      "stuck",
+      "--yes",
+    ];
     const { out, err, code } = await run([...words, ...nodes]);
     expect(code).toBe(3);
     expect(out).toContain("but clients may still be blocked");

@@ -29,7 +29,10 @@ async function run(words: readonly string[], setting = nodes.setting) {
 
 /** The options with which a dry run says to confirm it. */
 async function preview(setting?: string): Promise<string[]> {
-  return /To confirm this preview, add: (.*)/.exec((await run([...target(), "--dry-run"], setting)).text)?.[1]?.split(" ") ?? [];
+  return (
+    /To confirm this preview, add: (.*)/.exec((await run([...target(), "--dry-run"], setting)).text)?.[1]?.split(" ") ??
+    []
+  );
 }
 
 /** The arguments of the printed force-expire command that has this flag. */

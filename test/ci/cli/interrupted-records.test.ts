@@ -39,7 +39,16 @@ test("after a bulk action was killed, why names it and the gap for a lock that i
   expect(gaps).toContainEqual(expect.objectContaining({ until: intent?.at, unfinishedAction: intent?.correlationId }));
 
   await Promise.all(cli.servers.map(({ client }) => client.set("lock:done", TOKEN, "PX", 60_000)));
-  await cli.run(["force-expire", "lock:done", "--holder", fingerprintOf(TOKEN), "--expiry=any", "--reason", "cleanup", "--yes"]);
+  await cli.run([
+    "force-expire",
+    "lock:done",
+    "--holder",
+    fingerprintOf(TOKEN),
+    "--expiry=any",
+    "--reason",
+    "cleanup",
+    "--yes",
+  ]);
   expect((await cli.run(["why", "lock:done", "--verbose"])).out).not.toContain("has no outcome");
 });
 
@@ -52,8 +61,10 @@ test.for(cases(["in use"], ["not yet created"]))(
     const cli = await startWithLocks(["first", "second"]);
     const env = { REDLOCK_DATA_DIR: join(disk.path, "data") };
     const expire = (name: string, ...more: string[]) =>
-      cli.start(["force-expire", name, "--holder", fingerprintOf(TOKEN), "--expiry=any", "--reason", "stuck", "--yes", ...more], env)
-        .finished;
+      cli.start(
+        ["force-expire", name, "--holder", fingerprintOf(TOKEN), "--expiry=any", "--reason", "stuck", "--yes", ...more],
+        env,
+      ).finished;
     if (database === "in use") {
       // Like a running console, it keeps the database open.
       const store = await Store.open({ kind: "file", path: join(env.REDLOCK_DATA_DIR, "console.db") }, OWNER);

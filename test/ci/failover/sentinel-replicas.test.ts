@@ -120,5 +120,7 @@ test("a failover would lose a lock that was acquired after the replicas were unl
   expect(why).not.toContain("No action advised");
   const flags = ["--holder", fingerprintOf(TOKEN), "--reason", "test"];
   expect(await views.direct("force-expire", LOCK, ...flags, "--dry-run")).toContain("could bring the lock back");
-  expect(await views.direct("force-expire", LOCK, ...flags, "--expiry", "any", "--yes")).toContain("Outcome: force-expired");
+  expect(await views.direct("force-expire", LOCK, ...flags, "--expiry", "any", "--yes")).toContain(
+    "Outcome: force-expired",
+  );
 });

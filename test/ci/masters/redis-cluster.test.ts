@@ -1,13 +1,13 @@
-import { confirmBulkRemoval } from "../../support/console/confirmed";
 import { assert, expect, onTestFinished, test } from "vitest";
 import { acquireAnswerSchema } from "@/lib/api/actions";
 import { Redlock } from "@/lib/engine/redis";
 import { createMasters } from "@/lib/masters";
 import { FINGERPRINT, TOKEN } from "../../support/console/api-console";
+import { confirmBulkRemoval } from "../../support/console/confirmed";
 import {
   act,
-  forceExpire,
   EVENTUALLY,
+  forceExpire,
   get,
   listVerdicts,
   post,
@@ -88,11 +88,11 @@ test("a Redisson waiter on a sharded channel is counted and woken, or the missin
     return { waiters, ...(await forceExpire("b", holder?.fingerprint)) };
   };
   const heard = new Promise((resolve) => waiter.once("smessage", (_, message) => resolve(message)));
-  expect(await forceExpire(42)).toMatchObject({ waiters: { count: 1 }, outcome: "expired", warnings: [] });
+  expect(await expireThread(42)).toMatchObject({ waiters: { count: 1 }, outcome: "expired", warnings: [] });
   expect(await heard).toBe("0");
 
   await setRights("-spublish", "-pubsub|shardnumsub");
-  expect(await forceExpire(43)).toMatchObject({
+  expect(await expireThread(43)).toMatchObject({
     waiters: { count: null, note: expect.stringContaining("+pubsub|shardnumsub") },
     outcome: "expired",
     warnings: [{ kind: "waiters_not_woken", text: expect.stringContaining("SPUBLISH: no permission") }],

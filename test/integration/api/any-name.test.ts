@@ -1,8 +1,8 @@
-import { confirmRemoval } from "../../support/console/confirmed";
 import { expect, test } from "vitest";
 import { forceExpireAnswerSchema } from "@/lib/api/actions";
 import { dataOf } from "../../support/console/api";
 import { apiConsole, FINGERPRINT } from "../../support/console/api-console";
+import { confirmRemoval } from "../../support/console/confirmed";
 import { settled } from "../../support/console/settled";
 
 const real = apiConsole(3);

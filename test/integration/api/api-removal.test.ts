@@ -1,10 +1,10 @@
-import { confirmBulkRemoval, toConfirmation } from "../../support/console/confirmed";
 import { once } from "node:events";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { extendAnswerSchema, forceExpireAnswerSchema, revokeAnswerSchema } from "@/lib/api/actions";
 import { fingerprintOf, Redlock } from "@/lib/engine/redis";
 import { callApi, dataOf, errorOf } from "../../support/console/api";
 import { apiConsole, FINGERPRINT, TOKEN } from "../../support/console/api-console";
+import { confirmBulkRemoval, toConfirmation } from "../../support/console/confirmed";
 import { settled } from "../../support/console/settled";
 import { ownName } from "../../support/own-name";
 import { until } from "../../support/until";
@@ -98,7 +98,10 @@ describe("force-expire", () => {
 
   test("deletes a key that would never have expired, on the chosen nodes only", async () => {
     await Promise.all([..."abcde"].map((name) => server(name).client.set(ownName(), TOKEN)));
-    const some = await dataOf(remove(ownName(), "force-expire", { ...body, nodes: ["a", "b"] }), forceExpireAnswerSchema);
+    const some = await dataOf(
+      remove(ownName(), "force-expire", { ...body, nodes: ["a", "b"] }),
+      forceExpireAnswerSchema,
+    );
     expect(some).toMatchObject({ outcome: "partial", oldHolderMayActForMs: null, freeFromMs: null });
     expect(await holders(ownName())).toEqual([null, null, TOKEN, TOKEN, TOKEN]);
     expect(await errorOf(remove(ownName(), "force-expire", { ...body, nodes: ["z"] }))).toMatchObject({ status: 404 });
@@ -108,7 +111,9 @@ describe("force-expire", () => {
     const value = "123e4567-e89b-42d3-a456-426614174000:7";
     await setByHand("bull:mail:17:lock", "abcde", value);
     const refused = { fingerprint: fingerprintOf(value), reason: "stuck job" };
-    expect(await errorOf(remove("bull:mail:17:lock", "force-expire", refused))).toMatchObject({ code: "layout_refused" });
+    expect(await errorOf(remove("bull:mail:17:lock", "force-expire", refused))).toMatchObject({
+      code: "layout_refused",
+    });
   });
 });
 
@@ -241,7 +246,9 @@ describe("an identified holder", () => {
     const { lock, fingerprint } = await hold(verb);
     const body = { items: [{ resource: verb, fingerprint }], reason };
     const byDefault = await readData(callApi(`locks/bulk/${verb}`, { method: "POST", body }));
-    expect(byDefault.items).toMatchObject([{ error: { code: "status_changed", message: expect.stringContaining("send `statuses`") } }]);
+    expect(byDefault.items).toMatchObject([
+      { error: { code: "status_changed", message: expect.stringContaining("send `statuses`") } },
+    ]);
     expect(await holders(verb)).toEqual(Array(5).fill(lock.token));
     expect((await confirmBulkRemoval(verb, body)).status).toBe(200);
     await until(() => lock.signal.aborted, "the signal to abort");

@@ -53,6 +53,8 @@ test("a lock of a declared layout is listed with its holder, and forced as decla
 test("the operator's own reason refuses a release", async () => {
   await everywhere((client) => client.set("ledger:1", "x"));
   const { holder } = await detail("ledger:1");
-  const error = await errorOf(remove("ledger:1", "force-expire", { fingerprint: holder?.fingerprint, reason: "stuck" }));
+  const error = await errorOf(
+    remove("ledger:1", "force-expire", { fingerprint: holder?.fingerprint, reason: "stuck" }),
+  );
   expect(error).toMatchObject({ status: 409, code: "layout_refused", message: "Call the ledger team first." });
 });

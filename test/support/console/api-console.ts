@@ -1,4 +1,3 @@
-import { confirmRemoval } from "./confirmed";
 import { mkdtempSync, readdirSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -14,6 +13,7 @@ import { restoreEnvironment } from "../environment.mjs";
 import { startRedisServers, type TestServer, type TestServers } from "../servers/redis-server";
 import { until } from "../until";
 import { callApi, dataOf } from "./api";
+import { confirmRemoval } from "./confirmed";
 import { readDatabaseFile } from "./read-database-file";
 import { recordIn } from "./record";
 import { settled } from "./settled";

@@ -178,14 +178,21 @@ export function testPair({ count, sorts, isComplete, startBalancer }: PairTrial)
       await waitUntilListed(prefix, 2);
       const { locks }: LockList = await ask(consoles[0], `locks?q=${prefix}&sort=resource`);
       const items = locks.map(({ resource, holder }) => ({ resource, fingerprint: holder?.fingerprint }));
-      const preview = await ask(consoles[0], "locks/bulk/force-expire", { items, statuses: "any", reason: "test", dryRun: true });
+      const preview = await ask(consoles[0], "locks/bulk/force-expire", {
+        items,
+        statuses: "any",
+        reason: "test",
+        dryRun: true,
+      });
       await acquireAgainWithSameValue(`${prefix}later`);
       if (state === "started later") await restart(1);
       if (state === "names its nodes differently")
         await restart(1, { REDLOCK_NODES: cli.nodes.map((node) => `${node}2`).join() });
       await expect.poll(() => ask(consoles[1], `locks?q=${prefix}`)).toMatchObject({ total: 2, scan: { gaps: [] } });
       const chosen = items.map((item, index) => ({ ...item, holdId: preview.items[index].answer.holdId }));
-      expect(await ask(consoles[1], "locks/bulk/force-expire", { items: chosen, statuses: "any", reason: "test" })).toMatchObject({
+      expect(
+        await ask(consoles[1], "locks/bulk/force-expire", { items: chosen, statuses: "any", reason: "test" }),
+      ).toMatchObject({
         items: [{ error: { code: "lock_changed" } }, { answer: { outcome: "expired" } }],
       });
     });

@@ -1,10 +1,10 @@
-import { confirmRemoval } from "./confirmed";
 import { afterAll } from "vitest";
 import { z } from "zod";
 import { clusterSchema, lockDetailSchema, lockListSchema, resourceIdOf } from "@/lib/contract";
 import { startRedisCluster, type TestCluster } from "../servers/redis-cluster";
 import { callApi, dataOf } from "./api";
 import { FINGERPRINT, PATIENT_MS, startConsoleForFile } from "./api-console";
+import { confirmRemoval } from "./confirmed";
 
 /** Hash tags of the first, second and third shard. */
 export const TAGS = ["{b}", "{c}", "{a}"] as const;
@@ -27,7 +27,7 @@ export const get = (path: string) => dataOf(callApi(path), z.looseObject({}));
 export const post = (path: string, body: object) => dataOf(callApi(path, { method: "POST", body }), z.looseObject({}));
 export const act = (resource: string, verb: string, body: object) =>
   post(`locks/${resourceIdOf(resource)}/${verb}`, body);
-export const forceExpire = (resource: string, fingerprint = FINGERPRINT) =>
+export const forceExpire = (resource: string, fingerprint: string = FINGERPRINT) =>
   dataOf(confirmRemoval(`locks/${resourceIdOf(resource)}/force-expire`, { ...SEEN, fingerprint }), z.looseObject({}));
 export const readStatus = () => dataOf(callApi("cluster"), clusterSchema);
 export const readLock = (resource: string) => dataOf(callApi(`locks/${resourceIdOf(resource)}`), lockDetailSchema);

@@ -74,10 +74,13 @@ async function forceExpire({ call }: Rig, locks: Locks): Promise<void> {
   const previewed = [];
   for (let from = 0; from < all.length; from += BULK_ITEMS_MAX) {
     const items = all.slice(from, from + BULK_ITEMS_MAX);
-    const answer = await call("POST /locks/bulk/force-expire", { body: { items, statuses: "any", reason: "benchmark", dryRun: true } });
+    const answer = await call("POST /locks/bulk/force-expire", {
+      body: { items, statuses: "any", reason: "benchmark", dryRun: true },
+    });
     previewed.push(items.map((item, index) => ({ ...item, holdId: answer.items[index]?.answer?.holdId })));
   }
-  for (const items of previewed) await call("POST /locks/bulk/force-expire", { body: { items, statuses: "any", reason: "benchmark" } });
+  for (const items of previewed)
+    await call("POST /locks/bulk/force-expire", { body: { items, statuses: "any", reason: "benchmark" } });
 }
 
 async function runScript(servers: readonly TestServer[], locks: Locks): Promise<void> {

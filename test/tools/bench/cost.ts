@@ -113,7 +113,11 @@ function change(setup: Setup): Promise<readonly BenchRow[]> {
           page
             .next(new RegExp(`"removed":[^\\]]*"${resourceIdOf(name)}"`))
             .then(() => actions.push(performance.now() - actedAt)),
-          post(running, `locks/${resourceIdOf(name)}/force-expire`, { fingerprint, expiry: "any", reason: "benchmark" }),
+          post(running, `locks/${resourceIdOf(name)}/force-expire`, {
+            fingerprint,
+            expiry: "any",
+            reason: "benchmark",
+          }),
         ]);
       }
     });

@@ -1,7 +1,7 @@
 // What the phases of the benchmark share.
 
-import { toConfirmation } from "../../../support/console/confirmed";
 import { resourceIdOf } from "@/lib/contract";
+import { toConfirmation } from "../../../support/console/confirmed";
 import { sleep } from "../support/bench";
 import type { Application } from "./application";
 import type { KeyTest, Observer } from "./observer";
