@@ -540,6 +540,12 @@ test("a preview does not count the time before a write that only its own reading
   expect((await checkHistories([841104070])).findings).toEqual([]);
 });
 
+test("Finish deletes an old key beside a later holder's keys without a TTL", async () => {
+  const history = createHistory(162110);
+  const steps = history.steps.filter((step) => step.at < 34 && (!("lock" in step) || step.lock === "lock:sync"));
+  expect((await playHistory({ ...history, steps }, new Score())).findings).toEqual([]);
+});
+
 test("a restored key that its holder renews with the shown keys stays", async () => {
   expect((await checkHistories([55000476])).findings).toEqual([]);
 });

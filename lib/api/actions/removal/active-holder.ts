@@ -31,8 +31,10 @@ export function findActiveHolder(
   if (request.expiry === "any") return undefined;
   const { check, detail, fingerprint, isEngineToken } = target;
   const keys = [...check.keys.values()].filter(({ node, record }) => node.hasTarget && record.kind === "shown");
+  // Finishing leaves the other nodes to a later holder, whatever that does.
+  const meant = keys.filter(({ node }) => !request.oldKeysOnly || target.selected.includes(node));
   const isKept = (reason: string): boolean =>
-    keys.some(({ decision }) => decision.kind === "keep" && decision.reason === reason);
+    meant.some(({ decision }) => decision.kind === "keep" && decision.reason === reason);
   const isWatched = isHoldWatched(target);
   // A revoke lets no other holder in, and the console's own lock protects no work that it does not know of.
   const mayHarm = !request.isRevoke && !request.oldKeysOnly && !context.cluster.holdings.isOwn(fingerprint);
