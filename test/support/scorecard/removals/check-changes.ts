@@ -260,7 +260,9 @@ function checkRefusal({ world, score, report, preview, action, isFinishing, acce
   const isTracked = !action.isDirect && !world.history.isPolled && isUnbroken && shown.every(isGuardable);
   if (wasWritten || !(isTracked || shown.every(({ expiresAt }) => Number.isFinite(expiresAt)))) return;
 
-  const stoppedAt = Math.max(...shown.map(({ hold }) => truth.holders.get(hold)?.stoppedAt ?? 0));
+  // Another process with the same value can renew a dead holder's keys.
+  const writtenAt = truth.listWrites(lock, action.body.fingerprint).at(-1)?.at ?? 0;
+  const stoppedAt = Math.max(writtenAt, ...shown.map(({ hold }) => truth.holders.get(hold)?.stoppedAt ?? 0));
   const isDead = stoppedAt < preview.from - DEAD_MS;
   const asked = preview.answer?.activeHolder;
   if (isDead && asked !== undefined && !isFinishing) {
