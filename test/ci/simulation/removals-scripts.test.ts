@@ -216,7 +216,9 @@ test.for(["a before finish", "a finish change 1"])(
 
 test("at maxclients, a key without a TTL goes only if an active holder is accepted", async () => {
   const script = { ...USUAL, ttl: "none", events: [["a before confirmation", "maxclients"]] } as const;
-  expect((await playScript(script, new Score())).format()).toMatch(/confirmation by console: lock_changed.*--expiry any/);
+  expect((await playScript(script, new Score())).format()).toMatch(
+    /confirmation by console: lock_changed.*--expiry any/,
+  );
   const accepted = await playScript({ ...script, acceptsActive: true }, new Score());
   expect(accepted.format()).toContain("confirmation by console: expired");
 });

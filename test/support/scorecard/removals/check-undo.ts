@@ -77,7 +77,11 @@ export async function checkUndo(script: UndoScript, mutant: Mutant = {}): Promis
   return problems.map((problem) => `${problem}: ${JSON.stringify(script)}`);
 }
 
-async function play(world: World, { verbs, value, ttlMs, isPolled, event }: UndoScript, mutant: Mutant): Promise<string[]> {
+async function play(
+  world: World,
+  { verbs, value, ttlMs, isPolled, event }: UndoScript,
+  mutant: Mutant,
+): Promise<string[]> {
   const master = world.simulation.masters[0] as SimulatedMaster;
   const stage: Stage = { world, master, value };
   const network: Network = async (_, kind, run) => {
