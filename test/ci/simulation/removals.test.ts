@@ -541,9 +541,7 @@ test("a preview does not count the time before a write that only its own reading
 });
 
 test("Finish deletes an old key beside a later holder's keys without a TTL", async () => {
-  const history = createHistory(162110);
-  const steps = history.steps.filter((step) => step.at < 34 && (!("lock" in step) || step.lock === "lock:sync"));
-  expect((await playHistory({ ...history, steps }, new Score())).findings).toEqual([]);
+  expect((await checkHistories([162110])).findings).toEqual([]);
 });
 
 test("a restored key that its holder renews with the shown keys stays", async () => {
