@@ -540,6 +540,10 @@ test("a preview does not count the time before a write that only its own reading
   expect((await checkHistories([841104070])).findings).toEqual([]);
 });
 
+test("Finish deletes an old key beside a later holder's keys without a TTL", async () => {
+  expect((await checkHistories([162110])).findings).toEqual([]);
+});
+
 test("a restored key that its holder renews with the shown keys stays", async () => {
   expect((await checkHistories([55000476])).findings).toEqual([]);
 });
