@@ -27,6 +27,8 @@ export async function replayCommands(route: Route): Promise<void> {
       // The recorded exit code says that no console was observing.
       if (route !== "directly" && line.startsWith("stats ")) continue;
       const env = isDirect ? { ...direct, ...recorded } : {};
+      // The upgrade step for `locks_held`: the recorded calls leave this lock on some nodes only.
+      if (line.startsWith("bootstrap ")) await Promise.all(commands.servers.map(({ client }) => client.del("partly")));
       const words = line.split(" ").map(fill);
       const started = input === undefined ? undefined : commands.start(words, env);
       started?.child.stdin.end(fill(input ?? ""));

@@ -8,6 +8,7 @@ import type { ActionContext } from "../context";
 import { checkResources, checkTtl, resourcesSchema, ttlMsSchema } from "../input";
 import { type Done, recorded } from "../record";
 import { keepAlive } from "./keep-alive";
+import { acquirePatiently } from "./patient-acquire";
 import { release } from "./release";
 import { chooseEngine, skipNodesSchema } from "./skip-nodes";
 import { type Vote, voteSchema, votesOf } from "./votes";
@@ -152,7 +153,13 @@ function tryAcquire(
   // The caller has the token, so without keep-alive the lock is meant to outlive this process.
   const intent = body.keepAlive ? undefined : "expire";
   return withLinkedSignal(waitMs === 0 ? [signal] : [signal, stopping], (waiting) =>
-    engine.tryAcquire(resources, ttlMs, { waitMs, fencing, intent, label: body.note || undefined, signal: waiting }),
+    acquirePatiently(engine, resources, ttlMs, {
+      waitMs,
+      fencing,
+      intent,
+      label: body.note || undefined,
+      signal: waiting,
+    }),
   );
 }
 

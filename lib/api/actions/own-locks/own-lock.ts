@@ -9,6 +9,7 @@ import type { ActionContext } from "../context";
 import { checkTtl } from "../input";
 import { recorded } from "../record";
 import { reasonOf } from "./acquire";
+import { acquirePatiently } from "./patient-acquire";
 import type { ReleaseAnswer } from "./release";
 import { votesOf } from "./votes";
 
@@ -40,7 +41,7 @@ export async function acquireForRun(context: ActionContext, request: RunRequest)
   const intent = { action: "lock.acquired", target: resource, reason: `run ${program}`, details } as const;
   let lock: Lock | undefined;
   return recorded<RunOutcome>(context, intent, async () => {
-    const outcome = await context.cluster.engine.tryAcquire([resource], ttlMs, {
+    const outcome = await acquirePatiently(context.cluster.engine, [resource], ttlMs, {
       waitMs,
       signal,
       label: request.label,
