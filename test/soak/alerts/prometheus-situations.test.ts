@@ -302,7 +302,7 @@ test("the first force-expire, refusal and vote after a start are in the graphs",
   expect(before).toContain('redlock_actions_total{action="lock.force_expired",outcome="expired",reason=""} 0');
   const body = { fingerprint: FINGERPRINT, reason: "the worker has stopped" };
   await api.act("orders:1", "revoke", { ...body, fingerprint: "0".repeat(FINGERPRINT.length) });
-  await dataOf(api.act("orders:1", "force-expire", body), forceExpireAnswerSchema);
+  await dataOf(api.remove("orders:1", "force-expire", body), forceExpireAnswerSchema);
   await api.acquire("orders:2");
   const after = await scrape();
   const targets: Targets = {

@@ -246,7 +246,7 @@ describe.each(SETUPS)("$setup", ({ masters, args, user }) => {
     );
     expect(results).toMatchObject([{ data: { outcome: "released" } }, { data: { outcome: "released" } }]);
     expect(await act("killed", "request-release")).toMatchObject({ data: { outcome: "not_delivered" } });
-    await act("killed", "force-expire");
+    await act("killed", "force-expire", { expiry: "any" });
     await waitForWaiters("hung");
     await waitForWaiters("killed");
     await until(() => getWorker("right").jobs.every(hasLeft), "the other side of the deadlock to finish");
@@ -258,7 +258,7 @@ describe.each(SETUPS)("$setup", ({ masters, args, user }) => {
     const job = getWorker("long").start(plan(action, { onAbort: "continues" }));
     await expectLock(action, { holder: { client: identify("long") } });
     expect(job.isAborted).toBe(false);
-    await act(action, action);
+    await act(action, action, { expiry: "any" });
     await until(() => job.isAborted, "the holder's signal to abort");
   });
 });

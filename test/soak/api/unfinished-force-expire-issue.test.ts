@@ -7,7 +7,7 @@ import { apiConsole, FINGERPRINT, TOKEN } from "../../support/console/api-consol
 import { settled } from "../../support/console/settled";
 import { until } from "../../support/until";
 
-const { act, cluster, detail, everywhere, list, ownConsole, server, setByHand } = apiConsole(5);
+const { remove, cluster, detail, everywhere, list, ownConsole, server, setByHand } = apiConsole(5);
 beforeEach(ownConsole);
 const POLL = { timeout: 15_000 };
 
@@ -15,7 +15,7 @@ const POLL = { timeout: 15_000 };
 const listIssues = async (): Promise<Issue[]> =>
   (await dataOf(callApi("causes"), issueListSchema)).causes.filter(({ trouble }) => trouble !== "faulty");
 const forceExpire = (resource: string) =>
-  dataOf(act(resource, "force-expire", { fingerprint: FINGERPRINT, reason: "crashed" }), forceExpireAnswerSchema);
+  dataOf(remove(resource, "force-expire", { fingerprint: FINGERPRINT, reason: "crashed" }), forceExpireAnswerSchema);
 
 /** @param expiresAt epoch milliseconds; null without a TTL */
 async function forceExpireDuringOutage(resource: string, expiresAt: number | null): Promise<void> {

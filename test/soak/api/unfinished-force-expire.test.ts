@@ -27,7 +27,7 @@ const show = async (name: string, down?: readonly number[]) => JSON.parse(await 
 const set = (name: string, nodes: readonly number[], value = TOKEN, ttlMs = HOUR_MS) =>
   Promise.all(nodes.map((index) => masters.servers[index]?.client.set(name, value, "PX", ttlMs)));
 const forceExpire = (name: string, down: readonly number[], value = TOKEN) =>
-  run(["force-expire", name, "--holder", fingerprintOf(value), "--reason", "crashed", "--yes"], down);
+  run(["force-expire", name, "--holder", fingerprintOf(value), "--expiry=any", "--reason", "crashed", "--yes"], down);
 
 test("keys that return with their nodes are to be force-expired again, also during the next outage", async () => {
   await set("invoice:9", ALL);

@@ -29,7 +29,7 @@ const listFamilies = async () => (await dataOf(callApi("families"), familyListSc
 const remove = (verb: string, value: string) =>
   callApi(`locks/${resourceIdOf(JOB)}/${verb}`, {
     method: "POST",
-    body: { fingerprint: fingerprintOf(value), reason: "stuck job" },
+    body: { fingerprint: fingerprintOf(value), expiry: "any", reason: "stuck job" },
   });
 
 /**

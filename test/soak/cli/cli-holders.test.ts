@@ -22,6 +22,7 @@ const act = (verb: string, name: string, holder: string): string[] => [
   name,
   "--holder",
   holder,
+  ...(verb === "request-release" ? [] : ["--expiry=any"]),
   "--reason",
   "it hangs",
   "--yes",

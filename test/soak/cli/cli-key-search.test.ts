@@ -128,7 +128,16 @@ test("guidance after a partial force-expire removes the remaining key", async ()
   const token = randomUUID();
   for (const { client } of commands.servers) await client.set("lock:partial", token);
   const { holder } = JSON.parse((await commands.run(["show", "lock:partial", "--json"])).out);
-  const words = ["force-expire", "lock:partial", "--holder", holder.fingerprint, "--reason", "stuck", "--yes"];
+  const words = [
+    "force-expire",
+    "lock:partial",
+    "--holder",
+    holder.fingerprint,
+    "--expiry=any",
+    "--reason",
+    "stuck",
+    "--yes",
+  ];
   await server.client.config("SET", "min-replicas-to-write", "1");
   const partial = await commands.run(words).finally(() => server.client.config("SET", "min-replicas-to-write", "0"));
   expect(partial).toMatchObject({ code: 3, err: expect.stringMatching(/may remain on a\..*\n.*--old-keys-only/) });

@@ -119,10 +119,10 @@ test("a silent replica blocks no vote, list or force-expire", async () => {
   expect((await views.lock(LOCK)).verdict).toBe("held");
   await expect.poll(async () => (await dataOf(callApi("locks"), lockListSchema)).locks).toHaveLength(2);
   expect(await views.direct("list")).toContain(OTHER_LOCK);
-  const body = { fingerprint: fingerprintOf(TOKEN), reason: "test" };
+  const body = { fingerprint: fingerprintOf(TOKEN), expiry: "any", reason: "test" };
   const response = await callApi(`locks/${resourceIdOf(LOCK)}/force-expire`, { method: "POST", body });
   expect(response.status, await response.text()).toBe(200);
-  const flags = ["--holder", fingerprintOf(TOKEN), "--reason", "test", "--yes"];
+  const flags = ["--holder", fingerprintOf(TOKEN), "--expiry=any", "--reason", "test", "--yes"];
   expect(await views.direct("force-expire", OTHER_LOCK, ...flags)).toContain("Outcome: force-expired");
   expect(await primary.client.exists(LOCK, OTHER_LOCK)).toBe(0);
   expect(await views.direct("nodes")).toMatch(new RegExp(`${addressOf(silent)} +replica .*Not read`));

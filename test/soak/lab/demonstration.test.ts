@@ -116,7 +116,7 @@ test("stopping removes the crashed holder's revoked keys, but no key that a user
     post(`locks/${resourceIdOf(resource)}/revoke`, { ...(await findTarget(resource)), reason: "test" });
   await revoke("invoices:2041");
   const items = [{ resource: "invoices:2042", ...(await findTarget("invoices:2042")) }];
-  await post("locks/bulk/revoke", { items, reason: "test" });
+  await post("locks/bulk/revoke", { items, statuses: "any", reason: "test" });
   await revoke("invoices:2043");
   const users = ["invoices:2043", "invoices:2044", "invoices:2045"];
   for (const name of users) await onNodes("SET", name, "f".repeat(40), "PX", "600000");

@@ -37,7 +37,8 @@ test("a rule names the holder for operators only, and all of its locks are one a
   const expire = ({ locks }: LockList): Promise<Response> =>
     post("locks/bulk/force-expire", {
       reason: "the worker is gone",
-      items: locks.map(({ resource, holder }) => ({ resource, fingerprint: holder?.fingerprint })),
+      statuses: "any",
+      items: locks.map(({ resource, holder }) => ({ resource, fingerprint: holder?.fingerprint, expiry: "any" })),
     });
   const paths = ["locks?q=import", "locks/import:lock:1", "locks/import:lock:1/holds", "review", "causes"];
   await expect.poll(async () => (await list("is:possible")).total).toBe(2 * LOCKS);

@@ -13,7 +13,12 @@ test("a new value after a force-expire is an incident only for a confirmed lock"
   for (const name of ["session:1", "orders:lock"]) {
     await server("a").client.set(name, randomUUID(), "EX", 600);
     await until(async () => (await list(`?q=${name}`)).total === 1, "the key to be listed");
-    const body = { fingerprint: (await detail(name)).holder?.fingerprint, reason: "The job hangs" };
+    const body = {
+      fingerprint: (await detail(name)).holder?.fingerprint,
+      expiry: "any",
+      isLock: true,
+      reason: "The job hangs",
+    };
     expect((await act(name, "force-expire", body)).status).toBe(200);
     await server("a").client.set(name, randomUUID(), "EX", 600);
   }

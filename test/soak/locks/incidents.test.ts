@@ -138,7 +138,7 @@ describe("two tokens with a majority at a time, and why", () => {
 
   test("a lock that an operator of this console forced", async () => {
     await holdFirst(EVERYWHERE, "forced");
-    const body = { fingerprint: FINGERPRINT, reason: "the job hangs" };
+    const body = { fingerprint: FINGERPRINT, expiry: "any", reason: "the job hangs" };
     expect((await act("forced", "force-expire", body)).status).toBe(200);
     expect(await acquireAsAnother("forced")).toBe(5);
     await expectIncident("forced", "forced", /^Force-expired by .*: “the job hangs”/);

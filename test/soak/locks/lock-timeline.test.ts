@@ -8,7 +8,7 @@ import { until } from "../../support/until";
 
 const { act, cluster, detail, everywhere, holders, ownConsole, server, setByHand } = apiConsole(5);
 beforeEach(ownConsole);
-const ACTION = { fingerprint: FINGERPRINT, reason: "stuck" };
+const ACTION = { fingerprint: FINGERPRINT, expiry: "any", reason: "stuck" };
 
 function openClient(): Redlock {
   const urls = [..."abcde"].map((name) => server(name).url);

@@ -22,7 +22,9 @@ test("a force-expire counts as two holders only once the old token is written ag
   const counted = (): number => [...tally.incidents.series()].reduce((sum, { value }) => sum + value, 0);
   await setByHand("door");
   await until(async () => (await list()).locks[0]?.votes === 5, "the first holder");
-  expect((await act("door", "force-expire", { fingerprint: FINGERPRINT, reason: "worker died" })).status).toBe(200);
+  expect(
+    (await act("door", "force-expire", { fingerprint: FINGERPRINT, expiry: "any", reason: "worker died" })).status,
+  ).toBe(200);
   await setByHand("door", "abcd", "f".repeat(32));
   await until(() => incidents.list().length > 0, "the possible overlap");
   expect([...tally.possibleOverlaps.series()]).toMatchObject([{ value: 1 }]);

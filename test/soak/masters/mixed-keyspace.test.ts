@@ -47,7 +47,12 @@ async function populateQueue(): Promise<string> {
 }
 
 async function forceExpire(key: string): Promise<void> {
-  const body = { fingerprint: (await detail(key)).holder?.fingerprint, reason: "holder crashed" };
+  const body = {
+    fingerprint: (await detail(key)).holder?.fingerprint,
+    expiry: "any",
+    isLock: true,
+    reason: "holder crashed",
+  };
   expect(await dataOf(act(key, "force-expire", body), forceExpireAnswerSchema), key).toMatchObject({
     outcome: "expired",
   });

@@ -10,6 +10,7 @@ import { makeCommandLine } from "../../support/console/command-line";
 import {
   act,
   EVENTUALLY,
+  forceExpire,
   get,
   listVerdicts,
   post,
@@ -96,7 +97,7 @@ test("a migrating lock never leaves the list, and can be revoked on its new shar
     expect((await readLock(name)).holder?.fingerprint).toBe(SEEN.fingerprint);
     if (move === 8) {
       expect(await get("incidents")).toMatchObject({ incidents: [] });
-      expect(await act(name, "revoke", SEEN)).toMatchObject({ outcome: "revoked" });
+      expect(await act(name, "revoke", { ...SEEN, expiry: "any" })).toMatchObject({ outcome: "revoked" });
     }
     await finish();
     expect(await listVerdicts("moving")).toEqual(["held"]);
@@ -115,7 +116,7 @@ test("locks on both sides of a half-migrated slot can be force-expired", async (
   const finish = await redis().migrate(names[0], 0, 1);
   for (const name of names) {
     const fingerprint = (await readLock(name)).holder?.fingerprint;
-    expect.soft(await act(name, "force-expire", { ...SEEN, fingerprint })).toMatchObject({ outcome: "expired" });
+    expect.soft(await forceExpire(name, fingerprint)).toMatchObject({ outcome: "expired" });
     expect(await redis().client.exists(name)).toBe(0);
   }
   await finish();
@@ -156,7 +157,7 @@ test("everything works after a failover of the configured member, which is also 
   for (const { client } of servers.slice(1)) await client.config("SET", "cluster-node-timeout", 2000);
   await expect.poll(isComplete, EVENTUALLY).toBe(true);
   await expect.poll(() => listVerdicts("stock"), EVENTUALLY).toEqual(["held", "held", "held"]);
-  expect(await act("lock:stock:0{f}", "force-expire", SEEN)).toMatchObject({ outcome: "expired" });
+  expect(await forceExpire("lock:stock:0{f}")).toMatchObject({ outcome: "expired" });
   expect(await post("locks", { resources: ["lock:stock:0{f}"], ttlMs: 30_000 })).toMatchObject({ outcome: "acquired" });
   await expectClientFeatures("invoice:{f}");
 

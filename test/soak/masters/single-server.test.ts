@@ -10,7 +10,16 @@ import { startTwemproxy } from "../../support/servers/twemproxy";
 import { until } from "../../support/until";
 
 const TOKEN = "0123456789abcdef0123456789abcdef";
-const EXPIRE = ["force-expire", "lock:a", "--holder", fingerprintOf(TOKEN), "--reason", "holder exited", "--yes"];
+const EXPIRE = [
+  "force-expire",
+  "lock:a",
+  "--holder",
+  fingerprintOf(TOKEN),
+  "--expiry=any",
+  "--reason",
+  "holder exited",
+  "--yes",
+];
 const world = new MasterWorld();
 let cli: CommandLine;
 

@@ -205,6 +205,11 @@ function decideAgain(
   const errorMs = EXPIRY_TOLERANCE_MS + (key.exactExpiry === undefined ? key.errorMs + NODE_CLOCK_ERROR_MS : 0);
   if (record.expiresAt !== undefined)
     return isOneOf(expiresAt, [record.expiresAt], errorMs + (record.errorMs ?? 0)) ? old : null;
+  // An entry of version 0.11 or earlier has the ends only roughly, and not by node.
+  if (removal.records.every(({ kind }) => kind === "unread")) {
+    const isFixed = key.exactExpiry !== undefined && isFixedEnd(expiresAt);
+    return !isFixed && isOneOf(expiresAt, shown, errorMs + SAME_END_MS) ? old : null;
+  }
   // Without a reading of its own, the key must have the very end that another node showed.
   const others = removal.records.flatMap((each) => (each.kind === "shown" ? (each.expiresAt ?? []) : []));
   const ends = others.filter((time) => !isFixedEnd(time));

@@ -29,7 +29,8 @@ test("is identified without a failure, and a release compares before it changes 
       const release = KNOWN_LAYOUTS.identify(sample)?.release();
       if (release === undefined) return;
       if (release.kind === "refused") {
-        expect(release.reason).toMatch(/\.$/);
+        // A command ends the text, so that no punctuation is copied with it.
+        expect(release.reason).toMatch(/[.`]$/);
         return;
       }
       const { key, expects, steps } = release.recipe;
