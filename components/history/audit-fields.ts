@@ -6,7 +6,7 @@ import {
   readableKey,
   resourceIdOf,
 } from "@/lib/contract";
-import type { BulkItem } from "@/lib/web";
+import type { UndoItem } from "@/lib/web";
 import { formatProcess } from "../clients/client-identity";
 
 /** One labelled field of an audit entry. `at` is Unix time in milliseconds. */
@@ -51,7 +51,7 @@ const LABELS: Readonly<Record<string, string>> = {
 };
 
 /** Stored so that an action can be finished or undone. */
-const INTERNAL_FIELDS: readonly string[] = ["records", "undo"];
+const INTERNAL_FIELDS: readonly string[] = ["records", "undoId"];
 const TIME_FIELDS: readonly string[] = ["keyExpiresAt", "newestAt", "oldestAt", "time", "tokenExpiresAt", "until"];
 /** Fields whose values are API codes. All other text may be a user's and is shown unchanged. */
 const CODE_FIELDS: readonly string[] = ["act", "endedBy", "kind", "outcome", "result", "vote"];
@@ -80,13 +80,11 @@ export function listAuditFields(details: unknown): readonly AuditField[] {
 }
 
 /** The keys of a removal whose values a console kept for an undo. */
-export function listRestorable(target: string, details: unknown): BulkItem[] {
+export function listRestorable(target: string, details: unknown): UndoItem[] {
   if (!isRecord(details)) return [];
   const locks = Array.isArray(details.items) ? details.items.filter(isRecord) : [{ ...details, resource: target }];
-  return locks.flatMap(({ resource, fingerprint, undo }: Fields) =>
-    undo === "available" && typeof resource === "string" && typeof fingerprint === "string"
-      ? { id: resourceIdOf(resource), resource, fingerprint }
-      : [],
+  return locks.flatMap(({ resource, undoId }: Fields) =>
+    typeof resource === "string" && typeof undoId === "string" ? { id: resourceIdOf(resource), resource, undoId } : [],
   );
 }
 

@@ -32,7 +32,7 @@ export {
 } from "./actions/bulk";
 export { type HeldLock, heldLocks, useHeldLocks } from "./actions/held-locks";
 export { releaseLeftovers, rememberToken } from "./actions/leftover-keys";
-export { sendUndo, type UndoResult } from "./actions/undo";
+export { sendUndo, type UndoItem, type UndoResult } from "./actions/undo";
 export { useHeldEnd } from "./actions/use-held-end";
 export { type MatchesStep, useMatchesRun } from "./actions/use-matches-run";
 export {

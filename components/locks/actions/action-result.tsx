@@ -38,7 +38,7 @@ export function ActionResult({ reports, preview, children }: Props): ReactNode {
   const caveats = listBulkCaveats(reports);
   const isSuccess = reports.every(isComplete) && caveats.length === 0;
   const offers = reports.flatMap(({ emergency }) => emergency ?? []);
-  const restorable = reports.filter(({ answer }) => answer?.undo === "available" && !answer.dryRun);
+  const restorable = reports.flatMap(({ item, answer }) => (answer?.undoId ? { ...item, undoId: answer.undoId } : []));
   const Icon = isSuccess ? CircleCheck : TriangleAlert;
   return (
     <>
@@ -81,7 +81,7 @@ export function ActionResult({ reports, preview, children }: Props): ReactNode {
         </p>
       )}
       <DialogActions>
-        <UndoButton items={restorable.map(({ item }) => item)} />
+        <UndoButton items={restorable} />
         {children}
         <CloseButton look="primary" autoFocus>
           Done

@@ -1,6 +1,6 @@
 import { type ComponentProps, type ReactNode, useState } from "react";
 import { countOf, readableKey } from "@/lib/contract";
-import { type BulkItem, sendUndo, type UndoResult } from "@/lib/web";
+import { sendUndo, type UndoItem, type UndoResult } from "@/lib/web";
 import { Button } from "../../ui/button";
 import { CloseButton, Dialog, DialogActions } from "../../ui/dialog";
 import { closeOverlay, openOverlay } from "../../ui/overlay";
@@ -8,8 +8,8 @@ import { useWarningBeforeLeaving } from "../../ui/use-warning-before-leaving";
 import { useBlockedReason } from "../use-blocked-reason";
 import { Progress } from "./progress";
 
-/** The removed keys that the console can restore, each with the holder ID that was removed. */
-type Props = { readonly items: readonly BulkItem[] };
+/** The removed keys that the console can restore. */
+type Props = { readonly items: readonly UndoItem[] };
 
 type Step =
   | { readonly kind: "asking" }
@@ -41,7 +41,7 @@ function UndoDialog({ items }: Props): ReactNode {
   return (
     <Dialog
       title={`Undo the removal of ${countOf(items.length, "key")}`}
-      description="Restores the value and the original expiry, unless the key was written since."
+      description="Restores the value and the original expiry, unless the key exists or the console saw a later write."
       onClose={() => step.kind !== "running" && closeOverlay()}
     >
       {step.kind === "asking" && (

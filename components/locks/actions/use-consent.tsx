@@ -22,8 +22,7 @@ const ADMIN_ONLY = 'A rule says "not locks", so only an admin can remove it, or 
 const findActive = ({ answer, item }: BulkReport): BulkItem["activeHolder"] =>
   answer?.activeHolder ?? item.activeHolder;
 
-/** Finishing deletes only keys that an earlier request has named. */
-const mayBeData = ({ answer, item }: BulkReport): boolean => answer?.mayBeData !== undefined && !item.oldKeysOnly;
+const mayBeData = ({ answer }: BulkReport): boolean => answer?.mayBeData !== undefined;
 
 export function needsConsent(report: BulkReport): boolean {
   return findActive(report) !== undefined || mayBeData(report);

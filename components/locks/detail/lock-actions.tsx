@@ -49,7 +49,7 @@ export function LockActions({ lock }: { readonly lock: Timed<LockDetail> }): Rea
           </Button>
         )}
         {releasing.problem !== null && <span role="alert">{releasing.problem}</span>}
-        {undo && <UndoButton items={[{ id, resource, fingerprint: undo.fingerprint }]} />}
+        {undo && <UndoButton items={[{ id, resource, undoId: undo.undoId }]} />}
         <TraceButton lock={lock} />
         {canAcquire && <AcquireButton resource={lock.resource}>Acquire…</AcquireButton>}
         {buttons.map((action) => (

@@ -27,6 +27,7 @@ import {
   readScope,
   suggestNextCommand,
   suggestUnclearKeys,
+  WITH_WATCH,
 } from "../suggestions/other-keys";
 import { reasonOf } from "./nodes";
 import { MATCHES_OPTIONS, type RemovalVerb, runRemovalOfMatches } from "./removal-of-matches";
@@ -152,6 +153,7 @@ function defineRemoval(
         if (preview.mayBeData && !isLock && !(await confirm("Do you know that this key is a lock?")))
           return EXIT.refused;
         isLock ??= preview.mayBeData && true;
+        if (preview.activeHolder?.reason === "unseen" && values.hold && session.direct) output.note(WITH_WATCH);
         if (preview.activeHolder && !(await confirm(askAbout(preview.activeHolder)))) return EXIT.refused;
         if (preview.activeHolder) expiry = "any";
         if (!(await confirm(question))) return EXIT.refused;
@@ -208,6 +210,7 @@ function listNeededOptions(preview: ForceExpireAnswer | RevokeAnswer, values: Va
     preview.activeHolder ?? (isUnseen ? ({ reason: "unseen", isWatched: false } as const) : undefined);
   const words = activeHolder && describeActiveHolder(activeHolder);
   return [
+    ...(isUnseen ? [WITH_WATCH] : []),
     ...(words ? [`${words.fact} To accept ${words.whom}, also add: --expiry any`] : []),
     ...(mayBeData && values["is-lock"] !== true ? ["If you know that this key is a lock, also add: --is-lock"] : []),
   ];

@@ -17,6 +17,9 @@ interface Removal {
   readonly values: Values;
 }
 
+/** For a key without a TTL, which a direct command can watch only while it asks. */
+export const WITH_WATCH = "To spare a later holder, use --url, or run this in a terminal without --hold and --yes.";
+
 const OTHER_TOKENS = {
   holder: "the current holder's token",
   force_expired: "the token of an earlier force-expire",
@@ -120,7 +123,9 @@ export function suggestNextCommand(removal: Removal, error: unknown, session: Se
     return typeof value === "string" ? [[`--${name}`, value]] : value ? [`--${name}`] : [];
   });
   const command = session.formatCommand([verb, lockWord(resource), "--holder", fingerprint, ...words]);
-  const lead = doubt === "no_preview" ? "Run" : "If the holder's work has stopped, run";
+  const isUnseen = Object(error.details).activeHolder?.reason === "unseen" && session.direct !== null;
+  const otherwise = isUnseen ? `${WITH_WATCH} Otherwise, if` : "If";
+  const lead = doubt === "no_preview" ? "Run" : `${otherwise} the holder's work has stopped, run`;
   return new AppError(error.code, `${error.message} ${lead}: ${command}`, { details: error.details });
 }
 

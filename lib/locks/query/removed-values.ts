@@ -5,6 +5,8 @@ const KEYS_MAX = 10_000;
 
 /** What an undo needs. Times are monotonic milliseconds. */
 export interface RemovedValue {
+  /** The `undoId` of each removal that it reverts: a force-expire can follow a revoke. */
+  readonly ids: readonly string[];
   readonly node: string;
   /** Secret: it may be a session. */
   readonly value: Buffer;
@@ -12,7 +14,7 @@ export interface RemovedValue {
   readonly expiresAt: number;
   /** What a revoke left in the key; null after a force-expire. */
   readonly marker: Buffer | null;
-  /** Those of the value, and of a marker that was removed after it. */
+  /** Those of the value, and of the markers that replaced it. */
   readonly fingerprints: readonly string[];
   /** Only an admin could remove the key. */
   readonly needsAdmin: boolean;

@@ -2,9 +2,14 @@ import { type BatchOptions, sendInBatches } from "@/lib/contract";
 import { asApiError, describeError } from "../requests/api-error";
 import { call } from "../requests/request";
 import { refresh } from "./actions";
-import type { BulkItem } from "./bulk";
 
 const PARALLEL_MAX = 4;
+
+export interface UndoItem {
+  readonly id: string;
+  readonly resource: string;
+  readonly undoId: string;
+}
 
 export interface UndoResult {
   readonly resource: string;
@@ -13,16 +18,16 @@ export interface UndoResult {
 }
 
 /** Restores removed keys. Never throws. @returns one result for each item, in order */
-export async function sendUndo(items: readonly BulkItem[], options: BatchOptions): Promise<readonly UndoResult[]> {
+export async function sendUndo(items: readonly UndoItem[], options: BatchOptions): Promise<readonly UndoResult[]> {
   const results = await sendInBatches(items, PARALLEL_MAX, (batch) => Promise.all(batch.map(restore)), options);
   refresh(items.map(({ id }) => id));
   const rest = items.slice(results.length).map(({ resource }) => ({ resource, problem: "Stopped before this key." }));
   return [...results, ...rest];
 }
 
-async function restore({ id, resource, fingerprint }: BulkItem): Promise<UndoResult> {
+async function restore({ id, resource, undoId }: UndoItem): Promise<UndoResult> {
   try {
-    await call("POST /locks/{id}/undo", { params: { id }, body: { fingerprint } });
+    await call("POST /locks/{id}/undo", { params: { id }, body: { undoId } });
     return { resource, problem: null };
   } catch (cause) {
     const { code, message } = asApiError(cause);

@@ -24,7 +24,7 @@ const CHANGES: Readonly<Record<string, Change>> = {
   "POST /locks/{id}/release": { role: "operator", bodyFor: () => ({ token: "unknown" }) },
   "POST /locks/{id}/force-expire": lock,
   "POST /locks/{id}/revoke": lock,
-  "POST /locks/{id}/undo": lock,
+  "POST /locks/{id}/undo": { role: "operator", bodyFor: () => ({}) },
   "POST /trace": { role: "admin" },
   "DELETE /trace/running": admin,
   "POST /locks/{id}/trace": { role: "admin", bodyFor: () => ({ durationMs: 1 }) },

@@ -104,7 +104,9 @@ describe("force-expire", () => {
     );
     expect(some).toMatchObject({ outcome: "partial", oldHolderMayActForMs: null, freeFromMs: null });
     expect(await holders(ownName())).toEqual([null, null, TOKEN, TOKEN, TOKEN]);
-    expect(await errorOf(remove(ownName(), "force-expire", { ...body, nodes: ["z"] }))).toMatchObject({ status: 404 });
+    expect(await errorOf(act(ownName(), "force-expire", { ...body, nodes: ["z"], dryRun: true }))).toMatchObject({
+      status: 404,
+    });
   });
 
   test("refuses where deleting does harm", async () => {

@@ -217,8 +217,8 @@ describe("another process", () => {
     const { inventory } = other.cluster;
     const first = await preview();
     await release();
-    await everywhere(redisson);
     await settled({ inventory });
+    await everywhere(redisson);
     await expect(confirm({ ...first, expiry: "any" }, other)).rejects.toMatchObject(CHANGED);
     await settled({ inventory });
     const second = await preview();

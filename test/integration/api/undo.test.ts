@@ -72,7 +72,7 @@ test.each([
     expect((await readData(remove(key, verb, { ...body, fingerprint }))).undo).toBe("available");
   }
   await settled();
-  expect((await detail(key)).undo).toMatchObject({ fingerprint: body.fingerprint });
+  expect((await detail(key)).undo).toHaveProperty("undoId");
   expect((await readData(act(key, "undo", {}))).outcome).toBe("restored");
   expect(await redis().get(key)).toBe(value);
   expect(Math.abs((await redis().pexpiretime(key)) - end)).toBeLessThan(1000);
@@ -96,23 +96,30 @@ test.each([
   expect(await redis().get(SESSION)).toBe(left);
 });
 
-test("an undo restores no key that would have expired, and no other removal's value", async () => {
+test("an undo restores no key that would have expired", async () => {
   const { body } = await write(SESSION, 3000);
   await redis().set("clock", 1, "PX", 3100);
   expect((await readData(remove(SESSION, "force-expire", body))).outcome).toBe("expired");
-  expect(await errorOf(act(SESSION, "undo", { fingerprint: "00000000" }))).toMatchObject({ code: "not_found" });
   await expect.poll(() => redis().exists("clock")).toBe(0);
   expect((await errorOf(act(SESSION, "undo", {}))).message).toContain("would have expired");
   expect(await redis().exists(SESSION)).toBe(0);
+});
+
+test("the undo of an earlier removal does not revert a later one of the same value", async () => {
+  const expire = async () => readData(remove("lock:job", "force-expire", (await write("lock:job", 60_000, "1")).body));
+  const [first, second] = [await expire(), await expire()];
+  expect(await errorOf(act("lock:job", "undo", { undoId: first.undoId }))).toMatchObject({ code: "not_found" });
+  expect(await redis().exists("lock:job")).toBe(0);
+  expect((await readData(act("lock:job", "undo", { undoId: second.undoId }))).outcome).toBe("restored");
 });
 
 test("each key of a bulk action can be restored", async () => {
   const keys = ["lock:mail:1", "lock:mail:2", "lock:mail:3"];
   const written = await Promise.all(keys.map((key) => write(key)));
   const items = keys.map((resource, index) => ({ resource, fingerprint: written[index]?.body.fingerprint }));
-  await confirmBulkRemoval("force-expire", { items, reason: "look stuck" });
+  const done = await readData(confirmBulkRemoval("force-expire", { items, reason: "look stuck" }));
   expect(await redis().exists(keys)).toBe(0);
-  for (const { resource, fingerprint } of items) await act(resource, "undo", { fingerprint });
+  for (const { resource, answer } of done.items) await act(resource, "undo", { undoId: answer.undoId });
   expect(await redis().mget(keys)).toEqual(written.map(({ value }) => value));
 });
 

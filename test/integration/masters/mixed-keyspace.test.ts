@@ -93,6 +93,9 @@ test("a lock whose client decodes the value cannot be revoked", async () => {
   await server("a").client.set(key, "b:1;", "EX", 600);
   const body = { fingerprint: (await detail(key)).holder?.fingerprint, reason: "holder crashed" };
   const message = expect.stringContaining("no replaceable token");
-  expect(await errorOf(remove(key, "revoke", body))).toMatchObject({ code: "layout_refused", message });
+  expect(await errorOf(remove(key, "revoke", { ...body, expiry: "any" }))).toMatchObject({
+    code: "layout_refused",
+    message,
+  });
   expect(await server("a").client.get(key)).toBe("b:1;");
 });

@@ -12,7 +12,7 @@ afterEach(clearBrowser);
 const lock = lockDetail(lockView("held", HELD_SPECS, { resource: "session" }));
 const restored = (): Answer => [{ outcome: "restored", remainingMs: 9000 }];
 const listUndos = (seen: readonly SeenRequest[]): string[] =>
-  seen.flatMap(({ path, body }) => (path.endsWith("/undo") ? `${path} ${body.fingerprint}` : []));
+  seen.flatMap(({ path, body }) => (path.endsWith("/undo") ? `${path} ${body.undoId}` : []));
 
 async function restore(name: string): Promise<void> {
   await userEvent.click(await screen.findByRole("button", { name }));
@@ -21,7 +21,14 @@ async function restore(name: string): Promise<void> {
 }
 
 it("the result of a removal offers to undo it", async () => {
-  const answer = { outcome: "expired", oldHolderMayActForMs: 0, freeFromMs: 0, nodes: [], undo: "available" };
+  const answer = {
+    outcome: "expired",
+    oldHolderMayActForMs: 0,
+    freeFromMs: 0,
+    nodes: [],
+    undo: "available",
+    undoId: "u1",
+  };
   const seen = stubApi({
     "POST /locks/session/force-expire": ({ body }) => [{ ...answer, dryRun: body.dryRun }],
     "POST /locks/session/undo": restored,
@@ -30,12 +37,12 @@ it("the result of a removal offers to undo it", async () => {
   await userEvent.type(await screen.findByLabelText("Reason"), "crashed{Enter}");
   await restore("Undo…");
   await screen.findByText("Restored 1 key");
-  expect(listUndos(seen)).toEqual(["/locks/session/undo 8f3a91c2"]);
+  expect(listUndos(seen)).toEqual(["/locks/session/undo u1"]);
 });
 
 it("a key's page offers Undo, but not to a viewer", async () => {
   stubApi({ "GET /me": () => [{ name: "ann", role: "viewer", patterns: null }] });
-  show(<LockActions lock={{ ...lock, undo: { fingerprint: "1c77d0ab", removedAt: 0 }, takenAt: null }} />);
+  show(<LockActions lock={{ ...lock, undo: { undoId: "u1", removedAt: 0 }, takenAt: null }} />);
   const button = await screen.findByRole("button", { name: /^Undo….*requires the operator role/ });
   expect(button.getAttribute("aria-disabled")).toBe("true");
 });
@@ -45,7 +52,7 @@ function showBulkEntry(ageMs: number): readonly SeenRequest[] {
   const items = ["a", "b", "c"].map((resource) => ({
     resource,
     fingerprint: resource.repeat(8),
-    undo: resource === "c" ? undefined : "available",
+    undoId: resource === "c" ? undefined : resource.repeat(8),
   }));
   const action = { at: cluster.readAt - ageMs, action: "lock.force_expired", actor: "ann", target: "a", reason: null };
   const entry = { ...action, id: "1", correlationId: "c1", phase: "outcome", outcome: "expired", details: { items } };

@@ -74,7 +74,7 @@ const undoOfferSchema = z
   .describe(
     "`available`: this console keeps the value for an undo. `no_copy`: a console would, but a command does not.",
   );
-export type UndoOffer = z.infer<typeof undoOfferSchema>;
+export type UndoOffer = { readonly undo?: z.infer<typeof undoOfferSchema>; readonly undoId?: string };
 
 export const removalAnswerFields = {
   dryRun: z.boolean().describe("True if this is only a preview, and nothing was changed."),
@@ -113,6 +113,7 @@ export const removalAnswerFields = {
     .describe('Only in a dry run: the action needs `expiry: "any"`, and the other fields assume it.'),
   mayBeData: mayBeDataSchema.optional().describe("Only in a dry run: the action needs `isLock: true`."),
   undo: undoOfferSchema,
+  undoId: z.string().optional().describe("Names this removal for an undo. Not in a dry run."),
   family: z.string().optional().describe("The lock's family. Only in a dry run."),
   connection: holderConnectionSchema
     .optional()

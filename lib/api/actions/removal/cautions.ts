@@ -13,7 +13,7 @@ import type { ActiveHolder } from "./active-holder";
 import type { Warning } from "./answer";
 import { needsOptIn } from "./check-status";
 import { formatExpiry } from "./hold-id";
-import { findMayBeData, MAY_BE_COUNTER, type MayBeData } from "./may-be-data";
+import { findMayBeData, MAY_BE_COUNTER, type MayBeData, needsDataCheck } from "./may-be-data";
 import type { Target } from "./read-target";
 import type { RemovalRequest } from "./request";
 import type { VerifiedTarget } from "./verify-target";
@@ -78,7 +78,7 @@ export function describeCautions(context: ActionContext, request: RemovalRequest
     expiry: request.dryRun ? formatExpiry(expiresAt) : undefined,
     holdId,
     activeHolder,
-    mayBeData: request.dryRun && !request.oldKeysOnly ? findMayBeData(target) : undefined,
+    mayBeData: request.dryRun && needsDataCheck(request, target) ? findMayBeData(target) : undefined,
     family: request.dryRun ? detail.family : undefined,
     connection,
     mayBeConnected: needsOptIn(context, client, connection && detail.holderState) || undefined,

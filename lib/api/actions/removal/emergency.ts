@@ -22,8 +22,9 @@ export function offerEmergencyCommand(
 ): { readonly message: string; readonly details?: EmergencyOffer } {
   if (isDatabaseFailure(refusal.cause) && refusal.cause.isOfFolder)
     return { message: `${refusal.message} An emergency force-expire needs that folder too (docs/emergency.md).` };
-  // Without a TTL, only a watch identifies the hold. The command lacks the console's, so it previews and asks itself.
-  const mustAsk = [holdId, expiry].some((text) => text?.includes("never"));
+  // Without a TTL or with an active holder, only a watch spares a later hold. The command lacks the console's, so it
+  // previews and asks itself.
+  const mustAsk = expiry === "any" || [holdId, expiry].some((text) => text?.includes("never"));
   const lock = [lockWord(resource), "--holder", fingerprint];
   if (expiry !== undefined && !mustAsk) lock.push("--expiry", expiry);
   if (holdId !== undefined && !mustAsk) lock.push("--hold", holdId);

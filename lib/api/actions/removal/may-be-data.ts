@@ -2,7 +2,9 @@
 
 import * as z from "zod";
 import { AppError, hasRole } from "@/lib/contract";
+import { NO_OUTCOME } from "@/lib/locks";
 import type { ActionContext } from "../context";
+import type { AgedTarget } from "./key-ages";
 import type { Target } from "./read-target";
 import type { RemovalRequest } from "./request";
 
@@ -25,9 +27,14 @@ export function findMayBeData({ isNumber, detail }: Target): MayBeData | undefin
   return { text: dataWarning, needsAdmin: rule?.kind === "not_locks" };
 }
 
-/** Finishing deletes only keys that an earlier request has named. @throws AppError layout_refused, forbidden */
+/** Finishing deletes only keys that an earlier request has named. One without an outcome may not have been checked. */
+export function needsDataCheck({ oldKeysOnly }: RemovalRequest, { ages }: AgedTarget): boolean {
+  return !oldKeysOnly || ages.keys.some(({ unfinished }) => unfinished?.outcome === NO_OUTCOME);
+}
+
+/** @throws AppError layout_refused, forbidden */
 export function refuseData({ caller }: ActionContext, request: RemovalRequest, target: Target): void {
-  const doubt = request.dryRun || request.oldKeysOnly ? undefined : findMayBeData(target);
+  const doubt = request.dryRun ? undefined : findMayBeData(target);
   if (doubt === undefined) return;
   const refusal = `${doubt.text} Nothing was changed.`;
   if (doubt.needsAdmin && !hasRole(caller.person, "admin"))

@@ -99,8 +99,9 @@ function auditToken(target: VerifiedTarget, now: number): StateBefore["auditToke
   return isToken ? { tokenExpiresAt: expiresAt } : { keyExpiresAt: expiresAt };
 }
 
-export function addUndo<Answer>({ answer, outcome, details }: Done<Answer>, undo: UndoOffer): Done<Answer> {
-  return { answer: { ...answer, undo }, outcome, details: undo === "available" ? { ...details, undo } : details };
+export function addUndo<Answer>({ answer, outcome, details }: Done<Answer>, offer: UndoOffer): Done<Answer> {
+  const { undoId } = offer;
+  return { answer: { ...answer, ...offer }, outcome, details: undoId === undefined ? details : { ...details, undoId } };
 }
 
 /** Infinite if a key has no TTL. */

@@ -6,7 +6,7 @@ import { fingerprintOf } from "@/lib/engine/redis";
 import type { RemovedValue } from "@/lib/locks";
 import { confirmKey, REVOKED_LAYOUT_ID } from "@/lib/masters/layouts";
 import type { ActionContext } from "../context";
-import { fingerprintSchema, lockParamsSchema, reasonSchema } from "../input";
+import { lockParamsSchema, reasonSchema } from "../input";
 import { type Done, recorded } from "../record";
 import type { NodeResult, UndoOffer } from "./answer";
 import { runInTurn } from "./change-nodes";
@@ -17,7 +17,7 @@ import type { RemovalRequest } from "./request";
 import type { VerifiedTarget } from "./verify-target";
 
 const NO_COPY =
-  "This console has no copy of that value. Only the console that removed a key keeps one, for an hour or until it restarts.";
+  "This console has no copy of that value. Only the console that removed a key keeps one: for an hour, or until it restarts or removes the key again.";
 const WRITTEN = "The key was written since its removal, so the copy may be out of date. Nothing was changed.";
 const EXPIRED = "The key would have expired by now. Nothing was changed.";
 
@@ -37,22 +37,22 @@ export const undo = endpoint("POST /locks/{id}/undo", {
   errors: ["not_found", "lock_changed", "quorum_unreachable"],
   params: lockParamsSchema,
   body: z.strictObject({
-    fingerprint: fingerprintSchema.optional().describe("The holder ID that was removed; the latest if omitted."),
+    undoId: z.string().max(100).optional().describe("From the removal's answer; the latest removal if omitted."),
     reason: reasonSchema.optional(),
   }),
   answer: undoAnswerSchema,
-  run: ({ params: { resource }, body: { fingerprint, reason } }, context: ActionContext) =>
-    recorded(context, { action: "lock.restored", target: resource, reason, details: { fingerprint } }, () =>
-      runInTurn(context, { resource, dryRun: false }, () => restore(context, resource, fingerprint)),
+  run: ({ params: { resource }, body: { undoId, reason } }, context: ActionContext) =>
+    recorded(context, { action: "lock.restored", target: resource, reason, details: { undoId } }, () =>
+      runInTurn(context, { resource, dryRun: false }, () => restore(context, resource, undoId)),
     ),
 });
 
-async function restore(context: ActionContext, resource: string, fingerprint?: string): Promise<Done<UndoAnswer>> {
+async function restore(context: ActionContext, resource: string, undoId?: string): Promise<Done<UndoAnswer>> {
   const { inventory, masters } = context.cluster;
   const { keys, clock } = inventory;
   const removed = keys.removedValues.find(resource);
   const master = masters.find(({ id }) => id === removed?.node);
-  if (!removed || !master || (fingerprint !== undefined && !removed.fingerprints.includes(fingerprint)))
+  if (!removed || !master || (undoId !== undefined && !removed.ids.includes(undoId)))
     throw new AppError("not_found", NO_COPY);
   if (!mayRestore(context, removed))
     throw new AppError("forbidden", "A rule marks this key as not a lock, so only an admin can restore it.");
@@ -68,7 +68,10 @@ async function restore(context: ActionContext, resource: string, fingerprint?: s
   const isAnswered = answer.kind === "done" || answer.kind === "changed" || answer.kind === "gone";
   if (!isAnswered) {
     const why = "reason" in answer ? answer.reason : "timeout";
-    throw new AppError("quorum_unreachable", `The node did not confirm the key (${why}). It is safe to try again.`);
+    throw new AppError(
+      "quorum_unreachable",
+      `The node did not confirm the key (${why}). It may have been restored, so look at the key before you try again.`,
+    );
   }
   keys.removedValues.forget(resource);
   if (answer.kind !== "done") throw new AppError("lock_changed", WRITTEN);
@@ -94,7 +97,7 @@ export function findUndo(context: ActionContext, resource: string): LockDetail["
     return undefined;
   if (removed.expiresAt <= clock.now() || wasWritten(context, resource, removed)) return undefined;
   const removedAt = Math.round(context.cluster.wallClock() - (clock.now() - removed.removedAt));
-  return { fingerprint: removed.fingerprints[0] ?? "", removedAt };
+  return { undoId: removed.ids.at(-1) ?? "", removedAt };
 }
 
 /**
@@ -113,22 +116,28 @@ export function prepareUndo(
   const isLibraryLock =
     isEngineToken || confirmKey(resource, { recognition: identity?.recognition ?? null }) === "layout";
   const value = swappable ?? (target.isNumber ? Buffer.from(node?.key?.value ?? "", "latin1") : null);
-  if (node === undefined || counted.length > 1 || value === null || isLibraryLock) return () => undefined;
-  if (context.caller.isDirect) return () => "no_copy";
-
-  const { id } = node.master;
   const earlier = keys.removedValues.find(resource);
+  // A marker is no value to restore. The copy from before its revoke stays.
   const isMarker = identity?.recognition.id === REVOKED_LAYOUT_ID;
-  if (isMarker && !earlier?.marker?.equals(value)) return () => undefined;
+  const first = isMarker && value !== null && earlier?.marker?.equals(value) ? earlier : undefined;
+  const isRestorable = node !== undefined && counted.length === 1 && value !== null && !isLibraryLock;
   const needsAdmin = findMayBeData(target)?.needsAdmin === true;
-  const first =
-    isMarker && earlier ? earlier : { node: id, value, expiresAt: findExpiry(node), fingerprints: [], needsAdmin };
-  const reports = keys.countReports(id, resource) + 1;
+  const reports = keys.countReports(node?.master.id ?? "", resource) + 1;
   return (results, marker) => {
-    if (!results.some(mayHaveChanged)) return undefined;
-    const fingerprints = [...new Set([...first.fingerprints, fingerprint, ...(marker ? [fingerprintOf(marker)] : [])])];
-    const removed = { ...first, marker: marker ?? null, fingerprints, removedAt: clock.now(), reports };
-    if (!dryRun) keys.removedValues.keep(resource, removed);
-    return "available";
+    if (!results.some(mayHaveChanged)) return {};
+    if (!dryRun) keys.removedValues.forget(resource);
+    if (!isRestorable || (isMarker && first === undefined)) return {};
+    if (context.caller.isDirect) return { undo: "no_copy" };
+    if (dryRun) return { undo: "available" };
+    const undoId = context.cluster.newId();
+    keys.removedValues.keep(resource, {
+      ...(first ?? { node: node.master.id, value, expiresAt: findExpiry(node), needsAdmin }),
+      ids: [...(first?.ids ?? []), undoId],
+      fingerprints: [...(first?.fingerprints ?? [fingerprint]), ...(marker ? [fingerprintOf(marker)] : [])],
+      marker: marker ?? null,
+      removedAt: clock.now(),
+      reports,
+    });
+    return { undo: "available", undoId };
   };
 }

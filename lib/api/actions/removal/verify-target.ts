@@ -1,7 +1,7 @@
 // Step 2 of a removal: decides which keys to change, and refuses before any has changed if somebody is at work.
 
 import { AppError } from "@/lib/contract";
-import { type KeyRecord, NO_OUTCOME } from "@/lib/locks";
+import type { KeyRecord } from "@/lib/locks";
 import type { Master } from "@/lib/masters";
 import type { ActionContext } from "../context";
 import { type ActiveHolder, findActiveHolder, refuseActiveHolder } from "./active-holder";
@@ -9,13 +9,15 @@ import { checkStatus } from "./check-status";
 import { HoldCheck, readClock } from "./hold-check";
 import { formatHoldId, nameNode, type PreviewedHold, parseHoldId } from "./hold-id";
 import { type AgedTarget, addKeyAges, listUnfinishedNodes, refuseFinishing } from "./key-ages";
-import { refuseData } from "./may-be-data";
+import { needsDataCheck, refuseData } from "./may-be-data";
 import { createRewrittenError } from "./read-nodes";
 import { readExpiries, readTarget, type TargetNode } from "./read-target";
 import type { RemovalRequest } from "./request";
 import { type Preview, startPreview } from "./start-preview";
 
 const ENDED = "The previewed hold has ended, and the lock was acquired again. Nothing was changed.";
+const RETURNED =
+  "A node has lost this token since the preview, and has it again. Nothing was changed. Preview it again.";
 const NOT_SHOWN =
   "The keys of the preview are gone, or their nodes cannot be read. Other nodes have the same value, which may be another hold. Nothing was changed. Preview it again.";
 const NO_PREVIEW =
@@ -43,16 +45,14 @@ export async function verifyTarget(context: ActionContext, request: RemovalReque
   const { resource, dryRun, holdId, expiry, oldKeysOnly } = request;
   const preview = dryRun && holdId === undefined ? await startPreview(context, request) : null;
   const found = preview?.target ?? (await readTarget(context, request));
-  refuseData(context, request, found);
+  if (!oldKeysOnly) refuseData(context, request, found);
   if (!dryRun && (holdId ?? expiry) === undefined && !oldKeysOnly && !found.isEngineToken)
     throw new AppError("invalid_request", NO_PREVIEW, { details: { doubt: "no_preview" } });
   const expiries = preview?.expiries ?? (await readExpiries(request, found, found.earlyExpiries));
   const aged = addKeyAges(context, request, found, expiries);
   const selected = selectNodes(aged, request);
   if (oldKeysOnly && !selected.some(({ hasTarget }) => hasTarget)) throw refuseFinishing(aged);
-  // A request without an outcome may not have passed this check.
-  if (oldKeysOnly && aged.ages.keys.some(({ unfinished }) => unfinished?.outcome === NO_OUTCOME))
-    refuseData(context, { ...request, oldKeysOnly: false }, found);
+  if (oldKeysOnly && needsDataCheck(request, aged)) refuseData(context, request, found);
   const given = holdId === undefined ? null : parseHoldId(holdId);
   if (given !== null && given.fingerprint !== request.fingerprint) throw createEndedError(aged);
   const previewed = preview === null ? given : recordPreview(context, preview, selected);
@@ -89,7 +89,8 @@ function selectNodes(target: AgedTarget, { nodes: names, oldKeysOnly }: RemovalR
   return nodes.filter(({ master }) => names?.includes(master.id) ?? true);
 }
 
-function createEndedError({ detail }: AgedTarget): AppError {
+function createEndedError({ detail, isEngineToken }: AgedTarget): AppError {
+  if (isEngineToken) return new AppError("lock_changed", RETURNED);
   return detail.notFreeSince === undefined ? new AppError("lock_changed", ENDED) : createRewrittenError();
 }
 

@@ -140,8 +140,10 @@ export function planMatches(
   accepted: Accepted = {},
 ): MatchesPlan {
   const latest = new Map(rechecked.map((lock) => [lock.resource, lock]));
+  // Without a watch, a key without a TTL cannot be shown to be untouched, and any other may be renewing unseen.
+  const mayBeActive = (expiry: string): boolean => isUnwatched && (accepted.activeHolders || expiry.includes("never"));
   const found = matches.map((lock) =>
-    classify(lock, dryRuns.get(lock.resource), latest.get(lock.resource), isUnwatched),
+    classify(lock, dryRuns.get(lock.resource), latest.get(lock.resource), mayBeActive),
   );
   const isChosen = (needs: HolderChoice | null): boolean =>
     needs === null || needs === choice || choice === "connected";
@@ -225,7 +227,7 @@ function classify(
   { id, resource, holder }: Match,
   dryRun: ItemResult | undefined,
   latest: Match | undefined,
-  isUnwatched: boolean,
+  mayBeActive: (expiry: string) => boolean,
 ): Candidate | SkipReason {
   if (holder === null) return "no_holder";
   if (dryRun?.answer == null) return SKIPPED_BY_CODE[dryRun?.error?.code ?? ""] ?? "unchecked";
@@ -243,8 +245,7 @@ function classify(
   const { fingerprint } = holder;
   if (outcome === "none") return nodes.some(({ isRefused }) => isRefused) ? "refused" : "unchecked";
   if (latest?.holder?.fingerprint !== fingerprint) return "changed";
-  // Without a TTL, only a watch shows that a key is untouched.
-  const isActive = activeHolder !== undefined || (isUnwatched && expiry?.includes("never") === true);
+  const isActive = activeHolder !== undefined || (expiry !== undefined && mayBeActive(expiry));
   return {
     target: {
       id,

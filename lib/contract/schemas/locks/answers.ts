@@ -376,7 +376,7 @@ export const lockDetailSchema = lockSchema
     dataWarning: z.string().optional().describe("Why the key may not be a lock, for those who are about to remove it."),
     undo: z
       .strictObject({
-        fingerprint: z.string().describe("The removed holder ID."),
+        undoId: z.string().describe("Names the removal."),
         removedAt: epochMs.describe("When the key was removed (Unix ms)."),
       })
       .optional()
