@@ -153,8 +153,8 @@ async function bootstrap(list: readonly string[], maxTtlMs: number): Promise<voi
 }
 
 /**
- * The nodes' first lock, by a client that waits for all of them. The default guard quarantines a new node that is too
- * slow for the first use, and on a busy machine that would be a second fault in every scenario.
+ * The nodes' first lock, by a client that waits for all of them. To the default guard, a new node that is too slow for
+ * the first use has lost its keys, and on a busy machine that would be a second fault in every scenario.
  */
 async function takeFirstLock(list: readonly string[]): Promise<void> {
   const redlock = new Redlock(list, { nodeTimeoutMs: BOOTSTRAP_TIMEOUT_MS });
