@@ -41,4 +41,4 @@ export type { RemovedValue } from "./query/removed-values";
 export { Families } from "./recognize/families";
 export { mayProve, PROOFS, WRITTEN_ONCE } from "./recognize/proofs";
 export { isPatternWithin, LockRules } from "./recognize/rules";
-export { isProbablyUnique, type LockValue, type ValueScope } from "./recognize/value-scope";
+export { isProbablyUnique } from "./recognize/value-scope";

@@ -26,6 +26,5 @@ export { readFamilies } from "./queries/families";
 export type { ActiveHolder } from "./removal/active-holder";
 export { type BulkBody, bulkForceExpire, bulkRevoke } from "./removal/bulk";
 export { type ForceExpireAnswer, forceExpire, forceExpireAnswerSchema } from "./removal/force-expire";
-export { formatExpiry, HOLD_ID_LENGTH_MAX, parseHoldId } from "./removal/hold-id";
+export { HOLD_ID_LENGTH_MAX, parseHoldId } from "./removal/hold-id";
 export { type RevokeAnswer, revoke, revokeAnswerSchema } from "./removal/revoke";
-export type { UndoAnswer } from "./removal/undo";

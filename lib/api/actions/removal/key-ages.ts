@@ -82,10 +82,6 @@ export function addKeyAges(
   return { ...target, expiries, ages: context.cluster.inventory.keys.findAges(target, keys, request.forceExpires) };
 }
 
-export function isOld({ ages }: Pick<AgedTarget, "ages">, node: string): boolean {
-  return ages.keys.some((key) => key.node === node && key.age === "old");
-}
-
 /** When a node's key expires, on the monotonic clock; infinite without a TTL or a token. */
 export function findExpiry({ reading, readAt }: TargetNode): number {
   return readAt + ((reading.kind === "token" ? reading.remainingMs : null) ?? Number.POSITIVE_INFINITY);

@@ -27,7 +27,7 @@ const undoAnswerSchema = z
     remainingMs: z.number().nonnegative().nullable().describe("TTL of the restored key (ms); null without one."),
   })
   .meta({ title: "UndoResult" });
-export type UndoAnswer = z.infer<typeof undoAnswerSchema>;
+type UndoAnswer = z.infer<typeof undoAnswerSchema>;
 
 /** A restored lock blocks others again, and a restored session is valid again. */
 export const undo = endpoint("POST /locks/{id}/undo", {
