@@ -83,7 +83,7 @@ function summarize(cluster: Cluster): string {
   if (n === 1)
     return `The ${first?.shards ? "Redis Cluster" : "server"} is ${canLose < 0 ? "unavailable" : "available"}.${scope}`;
   const doubt = describeUnknownRoles(cluster);
-  return `Voting nodes: ${cluster.voting} of ${n}. Quorum: ${quorum}.${doubt === undefined ? scope : ` ${plain(doubt)}`}`;
+  return `Voting nodes: ${cluster.voting} of ${n}. Quorum: ${quorum}.${findGuardWait(cluster) ? " New locks wait." : ""}${doubt === undefined ? scope : ` ${plain(doubt)}`}`;
 }
 
 export const drain: Command = {

@@ -211,8 +211,10 @@ function listNeededOptions(preview: ForceExpireAnswer | RevokeAnswer, values: Va
   const words = activeHolder && describeActiveHolder(activeHolder);
   return [
     ...(isUnseen ? [WITH_WATCH] : []),
-    ...(words ? [`${words.fact} To accept ${words.whom}, also add: --expiry any`] : []),
-    ...(mayBeData && values["is-lock"] !== true ? ["If you know that this key is a lock, also add: --is-lock"] : []),
+    ...(words ? [`${words.fact} Only --expiry any accepts ${words.whom}.`] : []),
+    ...(mayBeData && values["is-lock"] !== true
+      ? ["It is removed only with --is-lock, your word that it is a lock."]
+      : []),
   ];
 }
 

@@ -270,6 +270,7 @@ describe("an identified holder", () => {
       });
     expect(await holders("alive")).toEqual(Array(5).fill(lock.token));
     expect((await readData(act("alive", "force-expire", { ...body, holdId, expiry: "any" }))).outcome).toBe("expired");
+    expect((await readData(callApi("audit?resource=alive"))).entries[0].details.activeHolderAccepted).toBe(true);
   });
 
   test("can be the console, which does not release on its caller's behalf", async () => {

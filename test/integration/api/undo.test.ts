@@ -145,7 +145,7 @@ test("a command says how to undo its removal through a console, and beforehand t
   const { value, body } = await write(SESSION);
   const named = { holder: body.fingerprint, exact: true };
   const preview = await run(forceExpire, { ...named, "dry-run": true }, true);
-  expect(preview).toMatch(/This cannot be undone.*also add: --is-lock/s);
+  expect(preview).toMatch(/This cannot be undone.*only with --is-lock/s);
   const confirmed = { ...named, hold: /--hold (\S+)/.exec(preview)?.[1], reason: body.reason, yes: true };
   await expect(run(forceExpire, confirmed)).rejects.toThrow("--is-lock");
   expect(await run(forceExpire, { ...confirmed, "is-lock": true })).toContain(`undo ${SESSION}`);

@@ -27,7 +27,7 @@ describe("a dead node", () => {
       condition: "unreachable",
       lastAnswerMsAgo: null,
       faults: [
-        "Connection refused (ECONNREFUSED): correct its address, or start the server (if it has lost locks that nobody reclaims, after their longest TTL).",
+        "Connection refused (ECONNREFUSED): correct its address, or start the server (after the longest TTL, if it has lost locks of other libraries).",
       ],
     });
   });

@@ -89,7 +89,7 @@ async function expectNodesPage(page: Page, summary: string, down: readonly TestS
   await expect(page.getByRole("columnheader", { name: /down/ })).toHaveCount(down.length);
   await expect(page.getByText(`${LOCKS.length} locks`, { exact: true })).toBeVisible();
   await expect(page.getByRole("cell", { name: `${5 - down.length} of 5`, exact: true })).toHaveCount(LOCKS.length);
-  await expect(page.getByText(/if it has lost locks that nobody reclaims, after their longest TTL/)).toHaveCount(
+  await expect(page.getByText(/after the longest TTL, if it has lost locks of other libraries/)).toHaveCount(
     Math.min(1, down.length),
   );
   await expectReadable(page);

@@ -22,7 +22,7 @@ test("a reading that is under way is not complete, and no problem", () => {
 
 test("a node that cannot be reached is named with what to do, in one sentence", () => {
   const reason =
-    "Connection refused (ECONNREFUSED): correct its address, or start the server (if it has lost locks that nobody reclaims, after their longest TTL).";
+    "Connection refused (ECONNREFUSED): correct its address, or start the server (after the longest TTL, if it has lost locks of other libraries).";
   const { complete, problems } = readingReportOf(withFirst({ state: "unread", reason, problem: "unreachable" }), []);
   expect([complete, problems]).toEqual([false, [{ node: "a", kind: "unreachable", message: reason }]]);
 });

@@ -33,7 +33,11 @@ export function captureStateBefore(
     situation: request.dryRun ? describeTarget(context, target, verb) : undefined,
     cautions: describeCautions(context, request, target),
     oldHolderMayActForMs: oldHolderMayActForMs(context, target),
-    auditToken: auditToken(target, context.cluster.wallClock()),
+    auditToken: {
+      ...auditToken(target, context.cluster.wallClock()),
+      ...(request.expiry === "any" && { activeHolderAccepted: true }),
+      ...(request.isLock && { confirmedAsLock: true }),
+    },
   };
 }
 

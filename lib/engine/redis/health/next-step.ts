@@ -14,7 +14,7 @@ const STEPS: Readonly<Record<CauseCode, string>> = {
   no_permission: "grant the user +info to monitor memory and persistence",
   database: "correct the database number in its URL to the one that all its clients use",
   not_listening:
-    "correct its address, or start the server (if it has lost locks that nobody reclaims, after their longest TTL)",
+    "correct its address, or start the server (after the longest TTL, if it has lost locks of other libraries)",
   host_name: "correct the host name in its URL",
   name_lookup: "check the DNS server, and that the host or container with this name is running",
   busy: "wait for the running script, or use SCRIPT KILL or FUNCTION KILL, which fails its caller",
