@@ -17,7 +17,7 @@ import {
   summarizeHolder,
 } from "@/lib/contract";
 import { quorumOf } from "@/lib/engine/core";
-import { isRemovedEngineToken, type KeyAges } from "@/lib/locks";
+import { isRemovedEngineToken, type KeyAges, NO_OUTCOME } from "@/lib/locks";
 
 /** A holder that renewed or replied within this time counts as alive. */
 const RECENT_RENEWAL_MS = 10_000;
@@ -285,7 +285,8 @@ function describeWorker({ lock, isListedHolder, isMarker }: Subject): string {
 }
 
 function successor({ nodes, ages: { forceExpires, now }, fingerprint, isMarker }: Subject): SituationStatement | null {
-  const [latest] = forceExpires;
+  // One without an outcome may still be running, or may have changed nothing.
+  const latest = forceExpires.find(({ outcome }) => outcome !== NO_OUTCOME);
   const keys = nodes.filter(({ isChanged, age }) => isChanged && age !== "old");
   const isRemoved = keys.some((key) => forceExpires.some((removal) => isRemovedEngineToken(key, removal)));
   if (latest === undefined || keys.length === 0 || isMarker || isRemoved) return null;

@@ -169,7 +169,8 @@ function judgeOldKey(confirmation: Confirmation, key: TrueKey): string {
 /** Whether a later hold's key has the end of a shown key, and no watch can have seen it before it was changed. */
 function isExcepted({ world, preview, action }: Confirmation, shown: readonly TrueKey[], key: TrueKey): boolean {
   if (!Number.isFinite(key.expiresAt) || !shown.some((each) => hasSameEnd(each, key))) return false;
-  if (!wasTracked(world, action, key.node, key.createdAt)) return true;
+  // A key from before the preview has come back with a restart or failover, which breaks the watch.
+  if (key.createdAt < preview.from || !wasTracked(world, action, key.node, key.createdAt)) return true;
   const { isFull, movedTo } = world.findRouting(key.node);
   const canGuard = !isFull && !movedTo && world.truth.wasVisible(key.node, preview.from, action.until);
   return !canGuard && action.unguarded.some(({ node, sentAt }) => node === key.node && sentAt <= key.createdAt);
