@@ -32,7 +32,8 @@ let linkCount = 0;
  */
 export function linkTo(client: GivenClient): ClientLink {
   if (typeof client === "string") return new ClientLink(client);
-  return links.getOrInsertComputed(client, () => new ClientLink(client));
+  // The constructor names what is wrong with a value that is no client, which the map would refuse as a key.
+  return links.get(client) ?? links.getOrInsert(client, new ClientLink(client));
 }
 
 /** The engine's three sockets for one given client, which all `Redlock` instances share. */

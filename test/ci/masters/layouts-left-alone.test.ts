@@ -104,7 +104,9 @@ test.each([
 test("a lock that is more than a token cannot be revoked, only forced", async () => {
   await server("a").client.hset("orders", `${CLIENT}:42`, "1");
   const { holder } = await detail("orders");
-  const error = await errorOf(remove("orders", "revoke", { fingerprint: holder?.fingerprint, reason: "stuck job" }));
+  const error = await errorOf(
+    remove("orders", "revoke", { fingerprint: holder?.fingerprint, expiry: "any", reason: "stuck job" }),
+  );
   expect(error).toMatchObject({
     status: 409,
     code: "layout_refused",

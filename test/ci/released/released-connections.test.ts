@@ -137,8 +137,12 @@ test.each(SAMPLES)("saved connections and records of %s open whole from %s", asy
     if (release === "74fd6c20" && body.holdId) continue;
     const request = { params: { id: resource }, body: { ...body, reason: "its work has ended" } };
     const answer = await shop("POST /locks/{id}/force-expire", request).catch(({ code }) => ({ outcome: code }));
-    expect.soft(answer, resource).toMatchObject({ outcome });
-    expect.soft(await Promise.all(servers.map(({ client }) => client.get(resource))), resource).toEqual(values);
+    // Up to 0.14, a confirmation also deleted the key on the third node, which its preview had not read.
+    const isUnread = resource === "lock:unread";
+    expect.soft(answer, resource).toMatchObject({ outcome: isUnread ? "partial" : outcome });
+    expect
+      .soft(await Promise.all(servers.map(({ client }) => client.get(resource))), resource)
+      .toEqual(isUnread ? values.with(2, "locked") : values);
   }
   const [, secure, ...others] = readSavedConnections(dataDir);
   expect([secure, ...others]).toEqual(

@@ -79,6 +79,8 @@ export const MAIN_JOB = {
       ["quarantined", "granted", "granted"],
       "the votes after it",
     );
+    // A bootstrap is refused while a lock lacks its key on the restarted node.
+    await everywhere(stage.servers, async (client) => client.del("none", ...(await client.keys("orders:*"))));
     await bootstrap(stage);
   },
 } satisfies Readonly<Record<string, Step>>;
