@@ -38,7 +38,7 @@ test("a bulk action shows each lock once, with its holder and the result on each
 
 test("a force-expire does not show what is stored to finish or undo it", () => {
   const records = [{ node: "127.0.0.1:6379", kind: "shown", expiresAt: 17 }];
-  expect(show({ fingerprint: "8f3a91c2", records, undo: "available" })).toEqual({ "Holder ID": ["8f3a91c2"] });
+  expect(show({ fingerprint: "8f3a91c2", records, undoId: "u1" })).toEqual({ "Holder ID": ["8f3a91c2"] });
 });
 
 test("a silence shows its end as a time, and a user's text unchanged", () => {
