@@ -1,7 +1,7 @@
 // Whether a removal needs the operator to accept an active holder, with `expiry: "any"`.
 
 import * as z from "zod";
-import { AppError, describeActiveHolder } from "@/lib/contract";
+import { AppError, CONSOLE_CLIENT_NAME, describeActiveHolder } from "@/lib/contract";
 import type { ActionContext } from "../context";
 import type { NodeResult } from "./answer";
 import { describeTarget, mayHaveChanged } from "./report";
@@ -37,7 +37,10 @@ export function findActiveHolder(
     meant.some(({ decision }) => decision.kind === "keep" && decision.reason === reason);
   const isWatched = isHoldWatched(target);
   // A revoke lets no other holder in, and the console's own lock protects no work that it does not know of.
-  const mayHarm = !request.isRevoke && !request.oldKeysOnly && !context.cluster.holdings.isOwn(fingerprint);
+  // To a command or a second console, that is a lock which a console has left to expire.
+  const isLeftByConsole = detail.purpose === "expire" && target.client?.name === CONSOLE_CLIENT_NAME;
+  const isOwn = isLeftByConsole || context.cluster.holdings.isOwn(fingerprint);
+  const mayHarm = !request.isRevoke && !request.oldKeysOnly && !isOwn;
   const { kind, further } = describeTarget(context, target, "force-expire");
   const isAlive = wasAlive || [kind, ...further.map((each) => each.kind)].includes("alive");
   if (mayHarm && isAlive) return { reason: "alive", isWatched };
