@@ -25,6 +25,7 @@ test("the CLI lists possible locks separately, and force-expires one with a warn
     "report:7",
     "--holder",
     fingerprintOf(token),
+    "--expiry=any",
     "--reason",
     "Job ended",
     "--yes",

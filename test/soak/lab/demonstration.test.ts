@@ -111,7 +111,10 @@ test("stopping removes the crashed holder's revoked keys, but no key that a user
   await expect.poll(countProcesses, POLL).toBe(5);
   const { nodes } = await readCluster();
   const onNodes = (...args: string[]) => Promise.all(nodes.map(({ address }) => redisCli(address, ...args)));
-  const findTarget = async (resource: string) => ({ fingerprint: (await readLock(resource)).holder?.fingerprint });
+  const findTarget = async (resource: string) => ({
+    fingerprint: (await readLock(resource)).holder?.fingerprint,
+    expiry: "any",
+  });
   const revoke = async (resource: string) =>
     post(`locks/${resourceIdOf(resource)}/revoke`, { ...(await findTarget(resource)), reason: "test" });
   await revoke("invoices:2041");

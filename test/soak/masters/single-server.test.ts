@@ -109,7 +109,7 @@ test.each(["yes", "no"])("a replica is read, and a change names its primary (rea
   });
 });
 
-test("one Sentinel without the guard allows reading and force-expire, but no acquire", async ({ onTestFinished }) => {
+test("one Sentinel allows reading, force-expire and acquire with no option set", async ({ onTestFinished }) => {
   const sentinels = new TestSentinels();
   onTestFinished(() => sentinels.stop());
   const primary = await startPrimary();
@@ -119,8 +119,8 @@ test("one Sentinel without the guard allows reading and force-expire, but no acq
   const run = connect(`sentinel://127.0.0.1:${group[0]?.port}/main`);
   await expectUsable(run, primary);
   expect(await run("nodes")).toMatchObject({ code: 0 });
-  expect((await run("acquire", "lock:b", "--ttl", "30s")).text).toContain("REDLOCK_GUARD=full");
-  expect(await primary.client.exists("lock:b")).toBe(0);
+  expect(await run("acquire", "lock:b", "--ttl", "30s")).toMatchObject({ code: 0 });
+  expect(await primary.client.exists("lock:b")).toBe(1);
 });
 
 test("all connections follow an address to the new primary", async ({ onTestFinished }) => {
