@@ -37,7 +37,8 @@ function configure(env: NodeJS.ProcessEnv): void {
   writeFileSync(
     file,
     JSON.stringify([
-      { id: "hung", nodes: nodes(hung), environment: "production", nodeTimeoutMs: 2000 },
+      // The timeout outlasts the grace period, which the first acquire on the other cluster sits out.
+      { id: "hung", nodes: nodes(hung), environment: "production", nodeTimeoutMs: 5000 },
       { id: "good", label: "Good", nodes: nodes(good), maxTtlMs: 40_000, nodeTimeoutMs: 5000 },
     ]),
   );
