@@ -40,8 +40,7 @@ function lacksKey(states: readonly NodeKeyState[], distrusted: ReadonlySet<strin
     ({ key: own }) =>
       own?.clientTag &&
       earliestEnd(own) > now &&
-      states.some(
-        ({ node, key, silent }) => silent === null && distrusted.has(node) && key?.fingerprint !== own.fingerprint,
-      ),
+      // A node that has just returned may not have been read yet, which does not show that it has the key.
+      states.some(({ node, key }) => distrusted.has(node) && key?.fingerprint !== own.fingerprint),
   );
 }
