@@ -24,6 +24,9 @@ const WITH_SERVERS = { maxWorkers: 4 };
 /** The files in `test/ci` that can share a process. */
 const CONSOLE_TESTS = "test/ci/{access,alerts,api,cli,failover,history,lab,locks,masters,trace}/**/*.test.ts";
 
+/** Their holders must reclaim within 2s of real time, so they run while no other tests compete for the processors. */
+const GUARD_TESTS = "test/ci/engine/default-guard-*.test.ts";
+
 /** The projects run in this order. test/README.md says which command runs which folder. */
 const PROJECTS: Record<string, TestUserConfig> = {
   unit: { ...SHARED, include: ["test/unit/**/*.test.ts"] },
@@ -40,9 +43,10 @@ const PROJECTS: Record<string, TestUserConfig> = {
     ...long("ci"),
     ...WITH_SERVERS,
     include: ["test/ci/**/*.test.ts"],
-    exclude: ["test/ci/simulation/**", CONSOLE_TESTS],
+    exclude: ["test/ci/simulation/**", CONSOLE_TESTS, GUARD_TESTS],
   },
   console: { ...SHARED, ...long("ci"), ...WITH_SERVERS, include: [CONSOLE_TESTS] },
+  guard: { ...long("ci"), ...WITH_SERVERS, include: [GUARD_TESTS] },
   simulation: { ...SHARED, ...long("ci"), include: ["test/ci/simulation/**/*.test.ts"] },
   soak: {
     ...long("soak"),

@@ -79,10 +79,11 @@ export function runTests(root, prepareBrowser) {
 
 /** `npm run test:ci`. @param {string} root @param {PrepareBrowser} prepareBrowser @returns {Promise<number>} */
 export function runCiTests(root, prepareBrowser) {
-  return runLanes(root, {}, [
+  const lanes = [
     [playwright("ci", startBuild(prepareBrowser)), vitest("ci", "console")],
     [vitest("simulation"), UNUSED_CODE],
-  ]);
+  ];
+  return runLanes(root, {}, lanes, [vitest("guard")]);
 }
 
 /** `npm run soak`. @param {string} root @param {PrepareBrowser} prepareBrowser @returns {Promise<number>} */
@@ -114,19 +115,20 @@ function after(build, step) {
  * @param {string} root
  * @param {Record<string, string>} env
  * @param {readonly (readonly Step[])[]} lanes run side by side, each step after step
+ * @param {readonly Step[]} [last] run after the lanes, with the machine to themselves
  * @returns {Promise<number>} exit code
  */
-async function runLanes(root, env, lanes) {
+async function runLanes(root, env, lanes, last = []) {
   mkdirSync(join(root, RESULTS), { recursive: true });
   const temporary = createTemporaryFolder();
-  const done = await Promise.all(
-    lanes.map(async (steps) => {
-      const rows = [];
-      for (const step of steps)
-        rows.push(await withProgress(step.name, () => runStep(root, { ...env, TMPDIR: temporary.path }, step)));
-      return rows;
-    }),
-  ).finally(temporary.remove);
+  /** @param {readonly Step[]} steps */
+  const runLane = (steps) =>
+    Array.fromAsync(steps, (step) =>
+      withProgress(step.name, () => runStep(root, { ...env, TMPDIR: temporary.path }, step)),
+    );
+  const done = await Promise.all(lanes.map(runLane))
+    .then(async (rows) => [...rows, await runLane(last)])
+    .finally(temporary.remove);
   const { text, failed } = summaryOf(done.flat());
   console.log(`\n${text}`);
   return failed === 0 ? 0 : 1;

@@ -229,6 +229,25 @@ describe.concurrent("with no option set", () => {
     });
   }
 
+  test("of a holder that missed a deletion and its successor, exactly one keeps the lock in a restart", async (context) => {
+    const rig = await startRig(context, 1);
+    const [server] = rig.servers;
+    const link = await rig.addLink(server);
+    const [first, second] = [rig.connect([link.url]), rig.connect()];
+    await warmUp(first, second);
+    const earlier = await hold(first);
+    link.hole("both");
+    await server.client.del(LOCK);
+    const later = await second.acquire([LOCK], HOUR_MS);
+    await server.restart();
+    link.heal();
+    await until(() => earlier.signal.aborted || later.signal.aborted, "one holder's signal");
+    const [kept] = [earlier, later].filter(({ signal }) => !signal.aborted);
+    await elapse(GRACE_MS, "the other holder's next checks");
+    context.expect(kept?.signal.aborted).toBe(false);
+    context.expect(await server.client.get(LOCK)).toBe(kept?.token);
+  });
+
   test("applications may spell addresses differently, share some nodes, and add one at a time", async (context) => {
     const { servers, connect, addLink } = await startRig(context, 5);
     for (let count = 1; count <= 5; count += 1) {

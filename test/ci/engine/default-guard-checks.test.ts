@@ -30,12 +30,12 @@ describe.concurrent("the checks of held locks", () => {
     context.expect((await readStat(server, "total_connections_received")) - before).toBeLessThan(30);
   });
 
-  test("reclaim 3,000 locks after an empty restart", async (context) => {
+  test("reclaim 10,000 locks after an empty restart", async (context) => {
     const rig = await startRig(context, 1);
     const holder = rig.connect();
     await warmUp(holder);
     const locks = await Promise.all(
-      Array.from({ length: 3000 }, (_, index) => holder.acquire([`job:${index}`], HOUR_MS)),
+      Array.from({ length: 10_000 }, (_, index) => holder.acquire([`job:${index}`], HOUR_MS)),
     );
     const [server] = rig.servers;
     await server.restart();

@@ -154,8 +154,8 @@ export function challenge({ expect }: TestContext, rig: Rig, lock: Lock, contend
     await untilGranted(contender, "another lock", SHORT_TTL_MS);
     await elapse(GRACE_MS, "the contender's chance to get the lock");
     await stop();
-    expect([...outcomes], "the contender's outcomes").not.toContain("acquired");
     expect(signal.reason, "why the holder's signal aborted").toBeUndefined();
+    expect([...outcomes], "the contender's outcomes").not.toContain("acquired");
     await expect.poll(() => tryLock(contender, LOCK, SHORT_TTL_MS, ONCE)).not.toBe("quorum_unreachable");
     expect(await tryLock(contender, LOCK, SHORT_TTL_MS, ONCE)).not.toBe("acquired");
     await lock.extend(MINUTE_MS);
