@@ -4,6 +4,7 @@ import {
   formatSteps,
   getLockPath,
   hostOf,
+  ISSUES_OF_ALERT,
   type Issue,
   type LockState,
   lockIdsOf,
@@ -53,12 +54,6 @@ const WORDS = {
 type AlertLock = StoredAlert["locks"][number];
 type Kind = keyof typeof WORDS;
 
-/** Deadlocks, absent clients, crash loops and missing leaders are `stuck` alerts, so that filters, silences and metrics for stuck locks cover them. */
-const ISSUE_KINDS_OF_ALERT: Readonly<Record<Kind, readonly Issue["kind"][]>> = {
-  stuck: ["deadlock", "client", "crash_loop", "stuck", "no_leader"],
-  no_expiry: ["no_expiry"],
-};
-
 /** Locks that are stuck, or that have no TTL. */
 export function lockRule(kind: Kind): Rule {
   return {
@@ -83,7 +78,7 @@ export function lockRule(kind: Kind): Rule {
 function findProblems(kind: Kind, facts: Facts, before: Before): Finding[] {
   const isCovered = matchSilencedLocks(before.mutes);
   const overflowId = `${kind}-overflow`;
-  const issues = listAlertingIssues(facts).filter((issue) => ISSUE_KINDS_OF_ALERT[kind].includes(issue.kind));
+  const issues = listAlertingIssues(facts).filter((issue) => ISSUES_OF_ALERT[kind].includes(issue.kind));
   const ofKind = { ...before, alerts: before.alerts.filter(({ cause }) => cause === kind) };
   const { own, overflow, hasGrown } = admitIssues(continueAlerts(issues, ofKind), ofKind, { overflowId, isCovered });
   const problems = own.map((issue) => problemOf(kind, issue, facts, isCovered));

@@ -43,6 +43,7 @@ export * from "./logic/wording/action-words";
 export * from "./logic/wording/cause-words";
 export * from "./logic/wording/explain-overlaps";
 export * from "./logic/wording/joined-trace";
+export * from "./logic/wording/progress";
 export { findKeyReading, redisCliCommand } from "./logic/wording/redis-cli";
 export { describeUnnamedKeys } from "./logic/wording/related-keys";
 export * from "./logic/wording/restoring";

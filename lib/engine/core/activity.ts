@@ -70,6 +70,14 @@ export class EngineActivity implements Activity {
         canRequestRelease: holding.hasSignal,
         releaseRequestedMsAgo:
           holding.releaseRequestedAt === null ? null : Math.round(now - holding.releaseRequestedAt),
+        progress: holding.progress
+          ? {
+              msAgo: Math.round(now - holding.progress.at),
+              longestGapMs: Math.round(holding.progress.longestGapMs),
+              note: holding.progress.note ?? null,
+            }
+          : undefined,
+        checks: holding.checks > 0 ? { msAgo: Math.round(now - holding.checkedAt), count: holding.checks } : undefined,
       }));
   }
 

@@ -66,6 +66,12 @@ export interface HoldReport extends CallReport {
   readonly canRequestRelease: boolean;
   /** Time since the first release request; null without one. */
   readonly releaseRequestedMsAgo: number | null;
+  /** The last call of `progress`, and the longest time without one before that. */
+  readonly progress?:
+    | { readonly msAgo: number; readonly longestGapMs: number; readonly note: string | null }
+    | undefined;
+  /** The last call of `check`, and the number of calls. */
+  readonly checks?: { readonly msAgo: number; readonly count: number } | undefined;
 }
 
 /** A release that came after the lock was lost, or that no quorum confirmed. */

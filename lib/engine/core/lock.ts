@@ -1,6 +1,7 @@
 import type { AcquireCall, WonAttempt } from "./acquire";
 import type { Cancellation, Engine } from "./engine";
 import { LockLostError, releaseLossError } from "./errors";
+import { parseLabel } from "./option-values";
 import { checkResources, type Settings } from "./options";
 import type { LockKey, ReleaseOutcome } from "./outcomes";
 import type { Clock, ReleaseRequest } from "./ports";
@@ -105,7 +106,29 @@ export class Lock implements LockKey, AsyncDisposable {
    * @throws LockLostError if the lock has expired, or was lost, released or detached
    */
   check(): void {
-    this.#holding.check();
+    const holding = this.#holding;
+    holding.check();
+    holding.checkedAt = holding.engine.clock.now();
+    holding.checks += 1;
+  }
+
+  /**
+   * Does what `check()` does, and tells the console that the work has advanced. Call it at least every five minutes:
+   * the console then alerts if the work hangs, and not because it is slow. It sends no command.
+   *
+   * @param note such as "row 1,200". Like `label`, it is shown to everyone who can see the lock.
+   * @throws LockLostError if the lock has expired, or was lost, released or detached
+   */
+  progress(note?: string): void {
+    const holding = this.#holding;
+    holding.check();
+    const at = holding.engine.clock.now();
+    const { at: before = holding.grantedAt, longestGapMs = 0 } = holding.progress ?? {};
+    holding.progress = {
+      at,
+      longestGapMs: Math.max(longestGapMs, at - before),
+      note: parseLabel("note", note ?? null),
+    };
   }
 
   /**
@@ -237,6 +260,11 @@ export class Holding implements LockKey {
   /** The token's fingerprint; null until the lock is first reported. */
   fingerprint: Fingerprint | null = null;
   releaseRequestedAt: MonotonicMs | null = null;
+  /** The holder's last call of `progress`, and the longest time without one before that. */
+  progress: { readonly at: number; readonly longestGapMs: number; readonly note: string | undefined } | null = null;
+  /** The holder's calls of `check`. */
+  checks = 0;
+  checkedAt = 0;
   /** The number of keep-alive loops that are extending this lock. */
   extenders = 0;
   readonly #clock: Clock;

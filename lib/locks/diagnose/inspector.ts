@@ -37,8 +37,10 @@ import type { Confirmations, Declarations, Proof } from "../recognize/confirmati
 import { assess } from "./assess/assess";
 import { type Assessment, isHeld, type LockFacts } from "./assess/facts";
 import { isUneven } from "./assess/limits";
+import { attributeProgress } from "./assess/progress";
 import type { AssessedLock } from "./lock-state";
 import type { Neighbors } from "./neighbors";
+import type { ProgressKeys } from "./progress-keys";
 import type { LockRows } from "./rows/lock-rows";
 import type { LockRow } from "./rows/row";
 import type { AccessWatch } from "./waits/accesses";
@@ -65,6 +67,7 @@ export interface LockRecords {
   readonly holds: Holds;
   readonly lists: ListConflicts;
   readonly neighbors: Neighbors;
+  readonly progressKeys: ProgressKeys;
   readonly traces: Traces;
   readonly conclusions: Conclusions;
   readonly rows: LockRows;
@@ -181,6 +184,7 @@ export class LockInspector {
     const proof = this.#confirmations.prove(resource, states, before, context, {
       wasOnMasters: audited.length > 0,
       isContended: hasWaiters || this.#parts.lists.has(resource),
+      hasProgress: verdict.kind !== "free" && this.#parts.progressKeys.find(resource) !== undefined,
       pastProof: hasPast ? (wasCycled ? "cycles" : "behavior") : null,
       hasRetries: this.#parts.traces.confirms(resource, verdict.fingerprint),
       revokedProof: findMarkerProof(forced, verdict.fingerprint),
@@ -288,6 +292,10 @@ export class LockInspector {
       unevenForMs: uneven && uneven.until - uneven.since,
       maxTtlMs,
       holder,
+      progress:
+        mayBeHeld(verdict) && !isRevoked
+          ? attributeProgress(this.#parts.progressKeys.find(resource), { holder, hold, holds })
+          : undefined,
       isManual: proof.observedBy === "console" || holder?.client.name === CONSOLE_CLIENT_NAME,
       purpose,
       vacancy,

@@ -21,6 +21,7 @@ import { describeEvidence } from "./assess/assess";
 import type { Assessment, LockFacts } from "./assess/facts";
 import { findHolderState } from "./assess/holder-state";
 import { findBaseline } from "./assess/limits";
+import { isProgressing } from "./assess/progress";
 
 /** One reading of a lock, with what follows from it. */
 export interface AssessedLock {
@@ -81,6 +82,12 @@ export function toLockState(
     isAgeLowerBound: (hold.firstSeenAt !== null && !hold.isStartExact) || undefined,
     renewals: hold.renewals,
     lastRenewedAt: lastRenewedAt === null ? null : toEpoch(lastRenewedAt, context),
+    progress: facts.progress && {
+      at: toEpoch(facts.progress.at, context),
+      note: facts.progress.note,
+      isRecent: isProgressing(facts),
+      mayBeEarlier: !facts.progress.isOwn,
+    },
     fullMs: rounded(hold.fullMs),
     usualHoldMs: findBaseline(hold)?.holdMs ?? null,
     revoked: facts.isRevoked,

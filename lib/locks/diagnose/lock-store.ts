@@ -23,6 +23,7 @@ import { summarizeForHold } from "./hold-summary";
 import { LockInspector, type LockStoreOptions, type TalliedReading } from "./inspector";
 import { addHolderDetails, markUnreadNodes, toLockState } from "./lock-state";
 import { Neighbors } from "./neighbors";
+import { ProgressKeys } from "./progress-keys";
 import { BaselineCheck } from "./rows/baseline-check";
 import { HeldBeforeOutage } from "./rows/held-before-outage";
 import { LockRows } from "./rows/lock-rows";
@@ -69,6 +70,7 @@ export class LockStore {
   readonly heldBeforeOutage = new HeldBeforeOutage();
   readonly rows: LockRows;
   readonly accesses: AccessWatch;
+  readonly progressKeys: ProgressKeys;
   readonly queues: QueueWatch;
   readonly waits: WaitGraph;
   readonly inspector: LockInspector;
@@ -95,6 +97,7 @@ export class LockStore {
     this.rows = new LockRows(this.holds.families);
     this.#baselines = new BaselineCheck(this.rows);
     this.accesses = new AccessWatch(this.rows);
+    this.progressKeys = new ProgressKeys(this.rows);
     this.queues = new QueueWatch(this.rows, (...asked) => this.holds.findWaitingSince(...asked));
     this.waits = new WaitGraph(this.rows.all, (...asked) => this.holds.findWaitingSince(...asked));
     this.lists = new ListConflicts(this.holds);

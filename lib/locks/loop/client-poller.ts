@@ -61,6 +61,12 @@ export class ClientPoller {
     return store.neighbors.poll(store.rows.all, options.masters, options.clock.now());
   }
 
+  async pollProgress(): Promise<void> {
+    const { store, options, assessor } = this.#parts;
+    for (const resource of await store.progressKeys.poll(options.masters, options.clock.now()))
+      assessor.reassess(resource);
+  }
+
   /**
    * Polls the clients if that is due, and waits at most `CLIENTS_MS_MAX` for the result, since a request is waiting.
    */

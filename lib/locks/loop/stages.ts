@@ -44,6 +44,7 @@ export const ASSESS: readonly Stage[] = [
   { name: "reread where nodes disagree", area: "assessment", isBackground: true, run: (p) => p.assessor.recheck() },
   { name: "follow traces and connections", area: "clients", isBackground: true, run: (p) => p.tracing.turn() },
   { name: "read the keys beside locks", ...POLL, run: (p) => p.poller.pollNeighbors() },
+  { name: "read the reports of progress", ...POLL, run: (p) => p.poller.pollProgress() },
   { name: "read the opened keys", ...POLL, run: (p) => p.opened.readIfDue() },
   { name: "count the ended holds", area: "assessment", run: (p) => p.assessor.settleHolds() },
   { name: "choose the idle or active pace", area: "assessment", run: adjustPace },

@@ -61,7 +61,7 @@ export class Confirmations {
     states: readonly NodeKeyState[],
     before: Earlier | undefined,
     context: ViewContext,
-    { wasOnMasters, isContended, pastProof, hasRetries, revokedProof, storedProof }: RecordedFacts,
+    { wasOnMasters, isContended, hasProgress = false, pastProof, hasRetries, revokedProof, storedProof }: RecordedFacts,
   ): Proof {
     const earlier = before ?? this.#unreachable.get(resource);
     // The fields are written out because a spread is several times slower, and this runs for every reading.
@@ -75,6 +75,7 @@ export class Confirmations {
       hasRenewedHolds: (this.#renewed.get(resource)?.tokens ?? 0) >= PROOFS.renewals.behavior.timesMin,
       wasOnMasters,
       isContended,
+      hasProgress,
       pastProof,
       hasRetries,
       revokedProof,

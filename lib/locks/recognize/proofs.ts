@@ -40,6 +40,8 @@ export interface RecordedFacts {
   readonly wasOnMasters: boolean;
   /** Clients wait for it, or use it with conflicting lists of masters. */
   readonly isContended: boolean;
+  /** A holder has written its progress key. */
+  readonly hasProgress?: boolean;
   /** Set if an earlier hold still has an issue although the lock is free. Any proof but `cycles` becomes `behavior`. */
   readonly pastProof: "behavior" | "cycles" | null;
   /** A timed trace saw the `retries` behavior while it had this value. */
@@ -98,6 +100,7 @@ export const PROOFS = {
    * that proof.
    */
   contention: { find: ({ isContended, pastProof }) => (isContended || pastProof === "behavior" ? "behavior" : null) },
+  progress: { find: ({ hasProgress }) => (hasProgress ? "behavior" : null) },
   /** One connection retried throughout a timed trace. Deduplication keys refuse retries too, and outlast any work. Observed in lib/api/actions/traces/trace-findings.ts. */
   retries: {
     find: ({ hasRetries }) => (hasRetries ? "trace" : null),

@@ -14,11 +14,15 @@ export function isGuardMarker(key: string): boolean {
   return GUARD_MARKER.test(key);
 }
 
+/** Follows a lock's name in the key with which any holder can report progress. */
+export const PROGRESS_SUFFIX = ":redlock-progress";
+
 /** Keys that clients store in addition to their locks. They are not locks, and deleting them would do harm. */
 const HELPER_KEYS: readonly RegExp[] = [
   // The engine's client records, under the key prefix of an application.
   /redlock:\{guard\}:(?:clients$|client:|owner:)/,
   GUARD_MARKER,
+  new RegExp(`${PROGRESS_SUFFIX}$`),
   /^redisson_/,
   /:rwlock_timeout:/,
   /:stalled(-check)?$/,

@@ -5,7 +5,14 @@ export { type Bytes, bytesOf } from "./bytes";
 export * from "./certainty";
 export type { DeclaredLayout } from "./declared";
 export { globMatcher, prefixesOf } from "./glob";
-export { isGuardMarker, isHelperKey, isNameTooLong, LOCK_LIKE_NAME, NAME_LENGTH_MAX } from "./helper-keys";
+export {
+  isGuardMarker,
+  isHelperKey,
+  isNameTooLong,
+  LOCK_LIKE_NAME,
+  NAME_LENGTH_MAX,
+  PROGRESS_SUFFIX,
+} from "./helper-keys";
 export { findNeighbor, type Neighbor } from "./hold-sources";
 export { adviseOnField, hasJobArguments } from "./job-queues";
 export type { FairQueueKeys, Identity, KeySample, LocksOn, Recognition, WaiterProbe, WaiterSource } from "./layout";

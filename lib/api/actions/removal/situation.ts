@@ -3,6 +3,7 @@
 
 import {
   describeOwners,
+  describeProgress,
   escapeInvisible,
   formatDuration,
   getHolderName,
@@ -64,6 +65,7 @@ const ROWS: readonly Row[] = [
   mayBeData,
   severalHolders,
   noQuorum,
+  reportedProgress,
   alive,
   successor,
   absent,
@@ -124,6 +126,16 @@ function noQuorum({ nodes, isOneServer, verb }: Subject): SituationStatement | n
     check: `Any keys on ${joinWithAnd(unreachable)} stay, so ${effect}. The console may be the one that is cut off, so the holder may still be working.`,
     label: "no quorum",
   };
+}
+
+function reportedProgress({ lock, isListedHolder }: Subject): SituationStatement | null {
+  const { progress, readAt } = lock;
+  if (progress === undefined || !isListedHolder) return null;
+  const fact = `${describeProgress(progress, readAt - progress.at)}.`;
+  const label = `progress ${formatElapsed(readAt - progress.at)}`;
+  if (!progress.isRecent) return { kind: "possibly_active", tone: "warning", fact, check: null, label };
+  const check = "The work is progressing. If you take its lock away, two workers may do this job.";
+  return { kind: "alive", tone: "danger", fact, check, label };
 }
 
 function alive(subject: Subject): SituationStatement | null {
@@ -252,6 +264,7 @@ function describeOldKeysEffect(subject: Subject): string {
 function unknown(subject: Subject): SituationStatement | null {
   const { lock, isListedHolder, dataWarning } = subject;
   if ([alive, absent, possiblyActive, oldKeys].some((row) => row(subject) !== null)) return null;
+  if (isListedHolder && lock.progress?.isRecent) return null;
   if (lock.looksLikeData && dataWarning !== null) return null;
   const watchedMs = isListedHolder ? lock.readAt - (lock.watchedSince ?? lock.readAt) : 0;
   const watched =

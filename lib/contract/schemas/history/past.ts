@@ -57,6 +57,7 @@ export const EVIDENCE_KINDS = [
   "two_holders",
   "different_masters",
   "connection_closed",
+  "no_progress",
 ] as const;
 
 export const evidenceKindSchema = z
@@ -87,7 +88,8 @@ export const evidenceKindSchema = z
       "- `expiring`: Several recent holds expired without a release.\n" +
       "- `two_holders`: Two clients report the lock, or a minority's token is renewed beside another's quorum.\n" +
       "- `different_masters`: Clients of its family have quorums that need not intersect.\n" +
-      "- `connection_closed`: The connection of its holder closed unexpectedly. The holder may still be running.",
+      "- `connection_closed`: The connection of its holder closed unexpectedly. The holder may still be running.\n" +
+      "- `no_progress`: Its holder has stopped reporting progress.",
   );
 
 /** One sign, with its numbers by name; those in milliseconds end in `Ms`. */

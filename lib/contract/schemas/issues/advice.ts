@@ -1,6 +1,7 @@
 import * as z from "zod";
 import { PURPOSES, type Purpose } from "../../logic/locks/purposes";
 import type { HolderClient } from "../holders/clients";
+import { remainingMs } from "../numbers";
 
 /** Actions on the holder, traces, and then rules: `mark` says whether it is a lock, and `stopped` answers a missing leader. */
 const buttonSchema = z.enum([
@@ -19,6 +20,17 @@ const buttonSchema = z.enum([
 ]);
 
 export type AdviceButton = z.infer<typeof buttonSchema>;
+
+export const pendingAlertSchema = z
+  .strictObject({
+    inMs: remainingMs
+      .nullable()
+      .describe("Time until the warning alerts if nothing changes (ms); null if it never will."),
+    reason: z.string().optional().describe("Why it never will, and which rule would change that."),
+  })
+  .meta({ title: "PendingAlert" });
+
+export type PendingAlert = z.infer<typeof pendingAlertSchema>;
 
 /** What is known of a lock, in sentences for people. The server composes them; pages, CLI and alerts only show them. */
 export const diagnosisSchema = z

@@ -9,7 +9,7 @@ import { traceWarningSchema } from "../holders/trace-answer";
 import { certaintyCountFields } from "../locks/certainty";
 import { purposeSchema, verdictCountsSchema } from "../locks/states";
 import { epochMs, remainingMs } from "../numbers";
-import { adviceSchema, STILL_BLOCKED_KINDS } from "./advice";
+import { adviceSchema, pendingAlertSchema, STILL_BLOCKED_KINDS } from "./advice";
 import { severitySchema, statusCountSchema, waitingSchema } from "./impact";
 
 // What needs an operator's attention, grouped: one issue may concern hundreds of locks. Times are those of answers.ts.
@@ -91,6 +91,7 @@ export const issueSchema = z
       })
       .optional()
       .describe("Present if the issue is about earlier holds."),
+    pendingAlert: pendingAlertSchema.optional().describe("For a warning about locks: the first of their alerts."),
     waiting: waitingSchema.nullable().describe("Waiters for all of the issue's locks; null means unknown, not none."),
     locks: z.number().int().nonnegative().describe("Number of locks."),
     counts: verdictCountsSchema.describe("Number of the issue's locks by verdict."),

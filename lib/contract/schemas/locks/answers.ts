@@ -11,7 +11,7 @@ import { holderConnectionSchema, refusalsSchema, unknownHolderSchema } from "../
 import { holderStateSchema } from "../holders/holder-state";
 import { lastTraceSchema } from "../holders/trace";
 import { traceWarningSchema } from "../holders/trace-answer";
-import { adviceSchema, diagnosisSchema } from "../issues/advice";
+import { adviceSchema, diagnosisSchema, pendingAlertSchema } from "../issues/advice";
 import { severitySchema, waitingSchema } from "../issues/impact";
 import { epochMs, remainingMs } from "../numbers";
 import { ruleSchema } from "../recognition/rules";
@@ -247,6 +247,15 @@ export const lockSchema = z
         "When the current token was last renewed (Unix time in ms); null if the console saw no renewal, " +
           "or found the last one only after a gap.",
       ),
+    progress: z
+      .strictObject({
+        at: epochMs.describe("When progress was last reported (Unix time in ms)."),
+        note: z.string().nullable().describe("What the holder said with that report; null if nothing."),
+        isRecent: z.boolean().describe("The work counts as progressing."),
+        mayBeEarlier: z.boolean().describe("An earlier holder may have reported it."),
+      })
+      .optional()
+      .describe("Present if the holder reports progress."),
     fullMs: remainingMs.nullable().describe("Longest remaining TTL observed for this token (ms); null if none was."),
     usualHoldMs: z
       .strictObject({ p50: z.number(), p99: z.number() })
@@ -445,6 +454,7 @@ export const lockDetailSchema = lockSchema
       .optional()
       .describe("Names the nodes that a force-expire missed, while its key remains or may remain there."),
     traceWarning: traceWarningSchema.optional(),
+    pendingAlert: pendingAlertSchema.optional().describe("Present if the lock has a warning."),
     restartWarning: z
       .string()
       .optional()

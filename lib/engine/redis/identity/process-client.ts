@@ -183,6 +183,8 @@ export class ProcessClient {
         validMs: call.validMs,
         canRequestRelease: call.canRequestRelease,
         releaseRequestedMsAgo: call.releaseRequestedMsAgo && Math.round(call.releaseRequestedMsAgo),
+        progress: call.progress,
+        checks: call.checks,
       })),
       waits: truncate(waits, LONG_LIST_SHARE, ({ call, host }) => ({
         ...describeCall(call, host),

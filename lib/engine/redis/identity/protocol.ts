@@ -2,6 +2,7 @@
 //
 // Keys are in the database and under the key prefix of the client's locks, and all have a TTL. Channels have neither. No message contains a token.
 
+import type { HoldReport } from "@/lib/engine/core";
 import { HANDED_CHANNEL } from "../scripts/keys";
 
 export const PROTOCOL_VERSION = 1;
@@ -93,7 +94,7 @@ export interface ReportedCall {
   readonly intent: Intent | null;
 }
 
-export interface ReportedHold extends ReportedCall {
+export interface ReportedHold extends ReportedCall, Pick<HoldReport, "progress" | "checks"> {
   readonly fingerprint: string;
   readonly heldMs: number;
   /** What remains of its validity. */
@@ -243,6 +244,8 @@ const HOLD = object<ReportedHold>({
   validMs: isCount,
   canRequestRelease: isBoolean,
   releaseRequestedMsAgo: nullable(isCount),
+  progress: optional(object({ msAgo: isCount, longestGapMs: isCount, note: nullable(isText) })),
+  checks: optional(object({ msAgo: isCount, count: isCount })),
 });
 
 const REPLIES = [

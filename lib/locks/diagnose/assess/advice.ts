@@ -24,6 +24,7 @@ import type { DataSign } from "./data-signs";
 import { ESCALATION } from "./escalation";
 import {
   type Assessment,
+  type Condition,
   type ConditionKind,
   hasUnexplained,
   isHeld,
@@ -48,6 +49,7 @@ import {
   ONLY_IF_LOCK,
 } from "./phrases";
 import { forceExpire, investigate, none, type Plan, type Step, toAdvice, toStep, wait } from "./plan";
+import { isProgressing } from "./progress";
 import { describeRestoring, warnOfRestoring } from "./restoring";
 import { addServerErrors, listAcquireRemedies } from "./server-errors";
 import { type AdviceRow, type Situation, toSituation } from "./situation";
@@ -332,6 +334,10 @@ const WITHOUT_CONDITION: readonly AdviceRow[] = [
 
 const WITH_CONDITION: readonly AdviceRow[] = [
   {
+    when: ({ facts, raised }) => isProgressing(facts) && raised.length > 0 && raised.every(isAboutSlowWork),
+    advise: () => wait("The work is slow, but progressing. Taking its lock away would let a second worker in."),
+  },
+  {
     // Keys that block other clients have their own advice.
     when: ({ facts, issue }) =>
       facts.restartDoubts !== undefined &&
@@ -445,6 +451,10 @@ function adviseOnServers(matches: (finding: ServerFinding, situation: Situation)
       fact: `${find(situation)?.headline}.`,
     }),
   };
+}
+
+function isAboutSlowWork({ kind }: Condition): boolean {
+  return kind === "held_long" || kind === "queue_stalled" || kind === "clients_refused";
 }
 
 function only(applies: AdviceRow["when"], rows: readonly AdviceRow[]): AdviceRow[] {

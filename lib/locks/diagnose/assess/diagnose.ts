@@ -4,6 +4,7 @@ import {
   atLeast,
   countOf,
   type Diagnosis,
+  describeProgress,
   describeReconnect,
   escapeInvisible,
   formatDuration,
@@ -26,7 +27,8 @@ import { findHolderState } from "./holder-state";
 import { findBaseline } from "./limits";
 import { describeNodeLosses } from "./node-losses";
 import { describeDeadlockDoubt, nameDeadlocked, ONE_OR_MANY_HOLDS } from "./owner-advice";
-import { describeImpact, formatAge } from "./phrases";
+import { describeImpact, escapeClientText, formatAge } from "./phrases";
+import { isProgressing } from "./progress";
 import { measureStatedAgeMs } from "./stated-age";
 
 /** A sentence that can be a headline, without its full stop, and the sentences that support it. */
@@ -67,6 +69,7 @@ const STATEMENTS: Partial<Record<ConditionKind, (facts: LockFacts, evidence: str
   stopped_renewing: ({ hold: { unrenewed } }) => [
     `Not renewed for ${formatAge(unrenewed?.forMs)}, normally every ${formatDuration(unrenewed?.everyMs ?? 0)}`,
   ],
+  no_progress: (facts) => [describeLastProgress(facts) ?? "", describeImpact(facts)],
   held_long: describeLongHold,
   stated_age: describeLongHold,
   renewed_long: (facts) => [
@@ -89,7 +92,12 @@ const STATEMENTS: Partial<Record<ConditionKind, (facts: LockFacts, evidence: str
  * The order of conditions in a diagnosis: lowest first, 0 by default. Two holders do the most harm. A missing TTL comes
  * late, because it is usually another condition that makes it an issue.
  */
-const RANKS: Partial<Record<ConditionKind, number>> = { two_holders: -2, connection_closed: -1, no_expiry: 1 };
+const RANKS: Partial<Record<ConditionKind, number>> = {
+  two_holders: -3,
+  connection_closed: -2,
+  no_progress: -1,
+  no_expiry: 1,
+};
 const ABOUT_AGE: readonly ConditionKind[] = ["held_long", "stated_age", "renewed_long"];
 /** The conditions that are omitted for a lock without an issue, since `describeKeyFacts` already says the same. */
 const IN_KEY_FACTS: readonly ConditionKind[] = [...ABOUT_AGE, "no_expiry", "stopped_renewing"];
@@ -110,12 +118,17 @@ export function diagnose(
     .filter(({ kind }) => assessment.issue !== null || !IN_KEY_FACTS.includes(kind))
     .sort((a, b) => rank(a) - rank(b));
   const sentences = conditions.flatMap((condition) => describeCondition(condition, facts, assessment));
+  // The report follows the worst condition, unless it is a condition itself.
+  if (conditions.every(({ kind }) => kind !== "no_progress"))
+    sentences.splice(assessment.issue === null ? 0 : 1, 0, ...describeWork(facts));
   sentences.push(...describeReentry(facts), ...describeNeighbor(facts), ...describeTraffic(facts, conditions));
   const waiters = `${count.toLocaleString("en-US")} ${count === 1 ? "is" : "are"} waiting`;
   const restarts = describeNodeLosses(facts);
   if (assessment.issue === null) return { headline: null, facts: [...sentences, ...restarts] };
   const [first = "", ...others] = sentences;
-  const isAboutHolder = [...ABOUT_AGE, "queue_stalled", "clients_refused"].includes(conditions[0]?.kind ?? "");
+  const isAboutHolder = [...ABOUT_AGE, "no_progress", "queue_stalled", "clients_refused"].includes(
+    conditions[0]?.kind ?? "",
+  );
   const holder = isAboutHolder ? describeHolderState(facts, conditions) : null;
   const addsWaiters = count > 0 && !ABOUT_WAITERS.some((kind) => kind === conditions[0]?.kind);
   return {
@@ -137,6 +150,22 @@ function describeCondition(condition: Condition, facts: LockFacts, { conditions 
   const [main, ...support] = STATEMENTS[condition.kind]?.(facts, evidence) ?? [];
   const sentences = main === undefined ? (evidence?.split(/(?<=\.) (?=[A-Z])/) ?? []) : [`${main}.`, ...support];
   return sentences.filter((sentence) => sentence !== null);
+}
+
+function describeLastProgress({ progress, now }: LockFacts): string | undefined {
+  if (progress === undefined) return undefined;
+  const note = progress.note && escapeClientText(progress.note);
+  return describeProgress({ note, mayBeEarlier: !progress.isOwn }, now - progress.at);
+}
+
+/** What the holder has told about its work. Checks decide nothing, since a loop of retries checks too. */
+function describeWork(facts: LockFacts): string[] {
+  const progress = describeLastProgress(facts);
+  if (progress !== undefined) return [`${progress}.`, ...(isProgressing(facts) ? ["The work is progressing."] : [])];
+  const checks = isHeld(facts) ? facts.holder?.checks : undefined;
+  return checks
+    ? [`Last check ${formatAge(facts.now - checks.at)} ago, of ${checks.count.toLocaleString("en-US")}.`]
+    : [];
 }
 
 function describeLongHold(facts: LockFacts): Statement {

@@ -37,6 +37,7 @@ import type { NeighborFacts } from "../neighbors";
 import type { FairQueue } from "../waits/fair-queues";
 import type { TracedFinding } from "../waits/traces";
 import type { Deadlock } from "../waits/wait-graph";
+import type { Progress } from "./progress";
 
 /** Everything that is known about one lock at one moment. Times are monotonic milliseconds. */
 export interface LockFacts extends MissedKeyFacts {
@@ -104,6 +105,8 @@ export interface LockFacts extends MissedKeyFacts {
   readonly maxTtlMs: number | null;
   /** What is known about the holder's client; null unless that client reports itself. */
   readonly holder: HolderFacts | null;
+  /** The last report of progress in the current hold. */
+  readonly progress?: Progress | undefined;
   /** Clients that were seen to wait behind this holder. */
   readonly waiting: Waiting | null;
   /**

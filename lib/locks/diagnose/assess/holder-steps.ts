@@ -64,7 +64,7 @@ export function listHolderSteps(facts: LockFacts): Step[] {
     listActions(facts).request_release.allowed && holder?.releaseRequestedMsAgo === null
       ? [
           {
-            check: `${nameWork(facts)} makes no progress`,
+            check: `${nameWork(facts)} ${facts.progress ? "hangs" : "makes no progress"}`,
             action: "request a release, which interrupts its job",
             buttons: ["request_release"],
           },
@@ -100,9 +100,9 @@ export function describeWorkRemoval(facts: LockFacts): Step {
   return describeRemoval(facts, hasEnded(nameWork(facts)), SKIPPED_RELEASE);
 }
 
-function describeCancel({ purpose }: LockFacts, work: string): DestructiveStep {
+function describeCancel({ purpose, progress }: LockFacts, work: string): DestructiveStep {
   return {
-    look: "While the work makes progress, wait.",
+    look: progress ? "" : "While the work makes progress, wait.",
     check: `${work} hangs`,
     action: "cancel it, or end the child process that hangs",
     note: `As a last resort, ${PURPOSES[purpose].ifItHangs ?? STOP}`,

@@ -11,6 +11,7 @@ import { ONE_OR_MANY_HOLDS } from "./owner-advice";
 import { listExpirySteps } from "./past-advice";
 import { ONLY_IF_BLOCKED, ONLY_IF_LOCK } from "./phrases";
 import type { Plan } from "./plan";
+import { isProgressing } from "./progress";
 import { describeAgeDoubt } from "./stated-age";
 
 /** A hold is far beyond its baseline above this multiple of the longest normal hold, and above `FAR_BEYOND_MS_MIN`. */
@@ -36,7 +37,7 @@ function describeConcern(facts: LockFacts): string | null {
       return "No renewal by this leader was seen yet, which does not prove that it has stopped.";
   }
   const longestMs = hold.expected === undefined ? findBaseline(hold)?.longestMs : undefined;
-  if (longestMs === undefined || PURPOSES[purpose].age === null) return null;
+  if (longestMs === undefined || PURPOSES[purpose].age === null || isProgressing(facts)) return null;
   return (facts.heldMs ?? 0) > Math.max(FAR_BEYOND_MS_MIN, FAR_BEYOND_FACTOR * longestMs)
     ? "It has been held for far longer than usual."
     : null;
@@ -46,6 +47,7 @@ function describeConcern(facts: LockFacts): string | null {
 export function describeNormalUse(facts: LockFacts): string | null {
   const { purpose, hold, holder } = facts;
   if (describeConcern(facts) !== null || isHolderUnreachable(facts)) return null;
+  if (isProgressing(facts)) return "Its work is progressing, so leave the lock alone.";
   if (purpose === "leader")
     return findHolderState(facts)?.renewal === "renewing" ? `It is renewed on time. ${PURPOSES.leader.meaning}` : null;
   if (hold.occupiedSince !== undefined) return null;

@@ -18,6 +18,7 @@ import {
   type Issue,
   lockIdsOf,
   orderOf,
+  type PendingAlert,
   rankSeverity,
   toApiConnection,
   VERDICTS,
@@ -77,6 +78,7 @@ export interface IssueContext {
   adviseLock(lock: LockRow, showsAddresses?: boolean): Advice;
   diagnose(lock: LockRow): Diagnosis;
   countWaiting(lock: LockRow): Waiting | null;
+  findPendingAlert(lock: LockRow): PendingAlert | undefined;
   findLostVotes(nodes: readonly string[], itemsMax: number): Issue["lostVotes"];
 }
 
@@ -269,6 +271,7 @@ function describeGroup(group: Group, all: readonly LockRow[], itemsMax: number, 
     statuses: statuses.length > 1 ? statuses : undefined,
     since: issueContext.toEpoch(group.since),
     past: describePast(locks, issueContext),
+    pendingAlert: trouble === null && group.severity === "warning" ? findFirstAlert(locks, issueContext) : undefined,
     waiting: sumWaiting(locks.map(issueContext.countWaiting)),
     locks: all.length,
     locksListedSeparately: group.locksListedSeparately,
@@ -307,6 +310,12 @@ function describeGroup(group: Group, all: readonly LockRow[], itemsMax: number, 
     freeFromMs: Number.isFinite(freeAt) ? Math.max(0, Math.round(freeAt - now)) : null,
     items: first.map(({ resource, fingerprint }) => ({ ...lockIdsOf(resource), resource, fingerprint })),
   };
+}
+
+/** The earliest alert of these locks, or else why the first sends none. */
+function findFirstAlert(locks: readonly LockRow[], { findPendingAlert }: IssueContext): PendingAlert | undefined {
+  const pending = locks.slice(0, 2 * NAMED_MAX).flatMap((lock) => findPendingAlert(lock) ?? []);
+  return pending.sort((a, b) => (a.inMs ?? Number.MAX_VALUE) - (b.inMs ?? Number.MAX_VALUE))[0];
 }
 
 function describeExposed(parts: NonNullable<Group["exposed"]>): Issue["exposed"] {

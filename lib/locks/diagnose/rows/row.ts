@@ -119,6 +119,8 @@ export class LockRow implements Searched<Moment>, Proof {
   /** The start that its holder reports or its value states, or else `firstSeenAt`. */
   readonly #heldSince: number | null;
   readonly #isRenewing: boolean;
+  /** When its holder last reported progress; 0 if it has not. */
+  readonly #progressAt: number;
   readonly #predatesConsole: boolean;
   readonly #formerHolders: number;
   /** The states of the nodes, as the bits of `encodeNodeStates`. */
@@ -178,6 +180,7 @@ export class LockRow implements Searched<Moment>, Proof {
     this.endAt = Number.isFinite(endAt) ? Math.round(endAt) : Number.MAX_SAFE_INTEGER;
     this.#reachableEndAt = reachableEndAt;
     this.#isRenewing = findHolderState(facts)?.renewal === "renewing";
+    this.#progressAt = facts.progress?.at ?? 0;
     const lateAt = this.#isRenewing && hold.rhythm !== null ? hold.rhythm.lateAt : Number.POSITIVE_INFINITY;
     this.nextChangeAt = Math.min(assessment.reassessAt, lateAt, findNextHolderExpiry(states, context.now));
   }
@@ -317,6 +320,7 @@ export class LockRow implements Searched<Moment>, Proof {
       this.holderName === other.holderName &&
       this.renewals === other.renewals &&
       this.#isRenewing === other.#isRenewing &&
+      Math.abs(this.#progressAt - other.#progressAt) < 1000 &&
       this.firstSeenAt === other.firstSeenAt &&
       this.waiting?.count === other.waiting?.count &&
       this.waiting?.longestMs === other.waiting?.longestMs &&

@@ -6,6 +6,16 @@ export const ABSENT_MS = 3000;
 /** How long a request waits for the clients, so that a slow node does not delay it. */
 export const CLIENTS_MS_MAX = 300;
 
+/** A holder's last report of progress. Times are monotonic milliseconds. */
+export interface ReportedProgress {
+  readonly at: number;
+  /** There was no later report until this time. */
+  readonly readAt: number;
+  /** The longest time without a report in this hold, before `at`. */
+  readonly longestGapMs: number;
+  readonly note: string | null;
+}
+
 /** The client that holds one lock. */
 export interface HolderFacts {
   readonly client: HolderClient;
@@ -14,6 +24,9 @@ export interface HolderFacts {
   readonly statusForMs: number;
   readonly heldMs: number | null;
   readonly releaseRequestedMsAgo: number | null;
+  readonly progress?: ReportedProgress | undefined;
+  /** Its last call of `lock.check()`, monotonic, and the number of calls. */
+  readonly checks?: { readonly at: number; readonly count: number } | undefined;
   /** The end of its validity by its own report, monotonic milliseconds. */
   readonly validUntil?: number | undefined;
   /**

@@ -49,6 +49,9 @@ const LOCK_READS_MAX = 200;
  */
 const LATE_REPLIES_MAX = 50;
 
+/** Reports of progress change a lock's row once in this time. */
+const PROGRESS_PERIOD_MS = 5000;
+
 const RUN_IDS_MAX = 1000;
 /** The most lists of masters that are kept for one client. */
 const SERVER_LISTS_MAX = 8;
@@ -176,6 +179,13 @@ export class ClientRegistry implements ClientDirectory {
       statusForMs,
       heldMs,
       validUntil,
+      progress: hold?.progress && {
+        at: hold.reportedAt - hold.progress.msAgo,
+        readAt: hold.reportedAt,
+        longestGapMs: hold.progress.longestGapMs,
+        note: hold.progress.note && escapeInvisible(hold.progress.note),
+      },
+      checks: hold?.checks && { at: hold.reportedAt - hold.checks.msAgo, count: hold.checks.count },
       releaseRequestedMsAgo,
       loss: client.findLoss(now),
     };
@@ -202,13 +212,11 @@ export class ClientRegistry implements ClientDirectory {
     return [...this.#waiters.keys(), ...held];
   }
 
-  /**
-   * A number that changes with the count of a lock's waiters, and with what its holder reports about release requests.
-   */
   summarizeActivity(resource: string, fingerprint: string | null, client: HolderClient | null): number {
     const hold = client === null ? undefined : this.records.clients.get(client.id)?.holds.get(fingerprint ?? "");
     const stage = hold === undefined ? 0 : hold.releaseRequestedMsAgo !== null ? 3 : hold.canRequestRelease ? 2 : 1;
-    return 4 * (this.#waiters.get(resource)?.length ?? 0) + stage;
+    const period = hold?.progress ? Math.ceil((hold.reportedAt - hold.progress.msAgo) / PROGRESS_PERIOD_MS) : 0;
+    return 2 ** 20 * Math.abs(period) + 4 * (this.#waiters.get(resource)?.length ?? 0) + stage;
   }
 
   /** Messages that say what the console cannot find out about clients, and which permissions it lacks. */

@@ -7,6 +7,7 @@ import { findDataSign, warnOfData } from "../../diagnose/assess/data-signs";
 import { diagnose, warnOfRestarts } from "../../diagnose/assess/diagnose";
 import { isHeld, type LockFacts } from "../../diagnose/assess/facts";
 import { findBaseline, hasBaseline } from "../../diagnose/assess/limits";
+import { findPendingAlert } from "../../diagnose/assess/pending-alert";
 import { escapeClientText } from "../../diagnose/assess/phrases";
 import { type AssessedLock, toLockState } from "../../diagnose/lock-state";
 import { readFairQueues } from "../../diagnose/waits/fair-queues";
@@ -67,6 +68,7 @@ export async function detailOf(
       looksLikeData && assessment.issue === null
         ? { headline: null, facts: [] }
         : diagnose(facts, assessment, Math.max(queued, facts.waiting?.count ?? 0)),
+    pendingAlert: findPendingAlert(facts, assessment),
     restartWarning: lock.certainty === "confirmed" ? warnOfRestarts(facts) : undefined,
     unfinishedWarning: warnOfMissedKeys(facts),
     looksLikeData: looksLikeData || undefined,

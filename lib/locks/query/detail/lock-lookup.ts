@@ -120,6 +120,7 @@ export class LockLookup {
     const [first] = await Promise.all([
       this.#readFirst(resource, wantsNamesakes, readsWaiters),
       mustPoll && clients.readIndexes(),
+      this.#readProgress(resource),
     ]);
     let { states, earlyWaiters } = first;
     const { verdict, layout } = store.inspector.inspect(resource, freshness.context(), states).facts;
@@ -378,6 +379,16 @@ export class LockLookup {
     const { options, clients } = this.#setup;
     const done = clients.identify(resource, fingerprint, states);
     return options.isCliCommand ? done : waitAtMost(options.clock, CLIENTS_MS_MAX, done);
+  }
+
+  /** A slow node does not delay the page. */
+  async #readProgress(resource: string): Promise<void> {
+    const { options, store } = this.#setup;
+    const reading = store.progressKeys.read([resource], options.masters, options.clock.now()).then((changed) => {
+      const row = store.rows.all.get(resource);
+      if (changed.length > 0 && row !== undefined) row.isOutdated = true;
+    });
+    await waitAtMost(options.clock, CLIENTS_MS_MAX, reading);
   }
 
   #readNeighbor(resource: string, states: readonly NodeKeyState[]): Promise<void> {

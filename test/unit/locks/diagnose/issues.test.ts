@@ -51,6 +51,7 @@ function grouped(
     toEpoch: (at: number) => at,
     adviseLock: ({ resource }: LockRow) => adviseLock(resource),
     countWaiting: () => null,
+    findPendingAlert: () => undefined,
     diagnose: () => ({ headline: null, facts: [] }),
     findLostVotes: () => undefined,
   };

@@ -15,6 +15,7 @@ import { adviseOnTraffic, ONE_OR_MANY_HOLDS } from "../owner-advice";
 import { listExpirySteps } from "../past-advice";
 import { describeImpact } from "../phrases";
 import { investigate, type Plan } from "../plan";
+import { isJudgedByProgress } from "../progress";
 import { detectStatedAge, measureStatedAgeMs } from "../stated-age";
 import type { ConditionRow } from "./row";
 import { detectHeldFor, isOverdueStuck, measureCertainWaitMs, rateStuck } from "./stuck";
@@ -50,7 +51,8 @@ export const STATED_AGE: ConditionRow = {
   kind: "stated_age",
   summary:
     "The console missed the start of the hold, and its value states an age that is longer than expected. Its evidence has the kind `held_long`.",
-  detect: (facts, found) => !found.some(({ kind }) => kind === "held_long") && detectStatedAge(facts),
+  detect: (facts, found) =>
+    !found.some(({ kind }) => kind === "held_long") && !isJudgedByProgress(facts) && detectStatedAge(facts),
   explainedBy: ["outage", "manual"],
   rating: { status: "suspect", severity: "warning" },
   issue: "stuck",
@@ -67,6 +69,7 @@ export const RENEWED_LONG: ConditionRow = {
   summary: `The holder has kept the lock for ${formatDuration(ENDLESS_MS)} and renewed it at least ${ENDLESS_RENEWALS} times. This is not reported for engine clients, or for a lock with a baseline or an expected hold time.`,
   detect: (facts) =>
     facts.holder === null &&
+    !isJudgedByProgress(facts) &&
     facts.hold.renewals >= ENDLESS_RENEWALS &&
     !hasBaseline(facts.hold) &&
     detectAge(facts, ENDLESS_MS),
@@ -84,7 +87,7 @@ export const RENEWED_LONG: ConditionRow = {
 };
 
 function detectOverdue(facts: LockFacts): boolean | number {
-  return detectAge(facts, facts.hold.expected?.holdMs ?? findOverdueMs(facts));
+  return detectAge(facts, facts.hold.expected?.holdMs ?? (isJudgedByProgress(facts) ? null : findOverdueMs(facts)));
 }
 
 /**

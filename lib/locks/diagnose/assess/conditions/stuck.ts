@@ -14,14 +14,14 @@ import {
   measureTimeLeft,
   type Rating,
 } from "../facts";
-import { findStuckLimitMs, hasBaseline, hasLongTtl, RECHECK_MS_MIN } from "../limits";
+import { findStuckLimitMs, hasBaseline, RECHECK_MS_MIN } from "../limits";
 
 /** Waiting behind one holder is a warning after this time. */
 export const BLOCKING_MS = 20_000;
 /** A stuck lock that nobody renews stays a warning if it expires within this time, before anyone could act. */
 export const CLEARS_SOON_MS = 30_000;
 /** An abandoned lock with more time left is critical even without known waiters. */
-const CLEARS_LATE_MS = 10 * 60_000;
+export const CLEARS_LATE_MS = 10 * 60_000;
 export const HOLDER_ABSENT: readonly ConditionKind[] = ["holder_disconnected", "holder_unresponsive"];
 export const ABANDONED: readonly ConditionKind[] = [...HOLDER_ABSENT, "stopped_renewing"];
 
@@ -63,8 +63,6 @@ export function detectHeldFor(
  */
 export function isOverdueStuck(facts: LockFacts): boolean {
   const { hold, previous } = facts;
-  // Its client may have asked for the long TTL because this job is long.
-  if (hasLongTtl(hold)) return false;
   if (hold.wasCritical || hasOverdueStuck(previous) || detectHeldFor(facts, findStuckLimitMs(hold)) === true)
     return true;
   // A tentative baseline comes from other names, which may be different jobs.

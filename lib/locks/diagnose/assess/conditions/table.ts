@@ -10,6 +10,7 @@ import {
   TOKEN_RETURNED,
 } from "./holder";
 import { AT_RISK, FORCE_EXPIRE_UNFINISHED, LEFTOVER, POSSIBLY_HELD, SPLIT, UNEVEN_EXPIRY } from "./nodes";
+import { NO_PROGRESS } from "./progress";
 import type { ConditionRow } from "./row";
 import { CRASH_LOOP, EXPIRING, NO_LEADER } from "./series";
 import { ABOVE_MAX_TTL, LONG_EXPIRY, NO_EXPIRY } from "./ttl";
@@ -31,6 +32,7 @@ export const CONDITIONS: readonly ConditionRow[] = [
   CONNECTION_CLOSED,
   DEADLOCK,
   STOPPED_RENEWING,
+  NO_PROGRESS,
   HELD_LONG,
   QUEUE_STALLED,
   CLIENTS_REFUSED,

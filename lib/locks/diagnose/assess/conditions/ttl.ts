@@ -11,6 +11,7 @@ import { CHECK_UNIT, describeRemoval, hasEnded, isStoppedOrFenced } from "../phr
 import { forceExpire, investigate } from "../plan";
 import { HELD_LONG, STATED_AGE } from "./age";
 import { adviseOnMinority } from "./nodes";
+import { NO_PROGRESS } from "./progress";
 import type { ConditionRow } from "./row";
 import { ABANDONED, detectHeldFor } from "./stuck";
 import { QUEUE_STALLED } from "./waiters";
@@ -139,7 +140,7 @@ function detectMissingTtl(facts: LockFacts): boolean | number {
  * lock has one status and one alert, whichever of them applies.
  */
 function rateNoExpiry(facts: LockFacts, found: DetectedConditions): Rating {
-  const severities = [HELD_LONG, STATED_AGE, QUEUE_STALLED]
+  const severities = [NO_PROGRESS, HELD_LONG, STATED_AGE, QUEUE_STALLED]
     .filter(({ kind }) => hasUnexplained(found, kind))
     .map(({ rating }) => (typeof rating === "function" ? rating(facts, found) : rating).severity);
   if (detectMissingTtl(facts) === true) severities.push("critical");

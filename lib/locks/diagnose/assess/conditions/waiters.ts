@@ -19,10 +19,11 @@ import {
   wasTraced,
 } from "../facts";
 import { listHolderSteps, toSearch } from "../holder-steps";
-import { findBaseline, findHoldLimitMs, hasBaseline, hasLongTtl } from "../limits";
+import { findBaseline, findHoldLimitMs, hasBaseline } from "../limits";
 import { adviseOnDeadlock, describeDeadlockDoubt, nameDeadlocked, ONE_OR_MANY_HOLDS } from "../owner-advice";
 import { ONLY_IF_BLOCKED } from "../phrases";
 import { investigate } from "../plan";
+import { isJudgedByProgress } from "../progress";
 import { adviseOnHolder } from "./age";
 import type { ConditionRow } from "./row";
 import {
@@ -65,13 +66,15 @@ export const QUEUE_STALLED: ConditionRow = {
   // How serious the wait is. In order:
   // 1. Behind a revoked lock: a warning.
   // 2. Behind a holder that has abandoned the lock, or is overdue enough to be stuck: `rateStuck` decides.
-  // 3. A wait of `BLOCKING_STUCK_MS` is stuck, unless the TTL announced so long a hold or the hold is expected to last.
+  // 3. A wait of `BLOCKING_STUCK_MS` is stuck, unless the holder reports progress, the TTL announced so long a hold,
+  //    or the hold is expected to last.
   //    Only the part of the wait that `measureHarmfulWaitMs` returns counts.
   // 4. Any other wait is `blocking`, and critical only if one Redisson thread keeps the lock.
   rating(facts, found) {
     if (facts.isRevoked) return { status: "blocking", severity: "warning" };
     if (hasUnexplained(found, ...ABANDONED) || (hasUnexplained(found, "held_long") && isOverdueStuck(facts)))
       return rateStuck(facts, found);
+    if (isJudgedByProgress(facts)) return { status: "blocking", severity: "warning" };
     // A TTL that nobody extends announces the intended length of the hold, up to `ANNOUNCED_MS_MAX`.
     const isAnnounced =
       !facts.verdict.noExpiry &&
@@ -127,8 +130,10 @@ export const ACCESSED: ConditionRow = {
   kind: "accessed",
   summary:
     "Some process keeps accessing the key. It may be waiting for the lock, or only reading it. This is reported only for a lock with neither a baseline nor an expected hold time.",
-  detect: ({ isAccessed, waiting, trace, hold }) =>
-    isAccessed && !waiting?.count && !trace?.isBlocking && !hasBaseline(hold),
+  detect(facts) {
+    const { isAccessed, waiting, trace, hold } = facts;
+    return isAccessed && !waiting?.count && !trace?.isBlocking && !hasBaseline(hold) && !isJudgedByProgress(facts);
+  },
   explainedBy: ["outage"],
   rating: { status: "suspect", severity: "warning" },
   issue: "stuck",
@@ -188,7 +193,7 @@ function isKeptByOneThread(facts: LockFacts): boolean {
 
 /** Whether a rule or the normal holds say how long this hold may take. */
 function hasExpectedHoldTime({ hold, isManual }: LockFacts): boolean {
-  return hold.expected !== undefined || (findBaseline(hold) !== null && !hasLongTtl(hold) && !isManual);
+  return hold.expected !== undefined || (findBaseline(hold) !== null && !isManual);
 }
 
 /**
