@@ -340,6 +340,12 @@ export class SimulatedMaster implements Master {
     return { kind: "readings", readings: resources.map((resource) => this.#read(resource)), roundTripMs: 0 };
   }
 
+  async readGuessed(resources: readonly string[]): Promise<ReadAnswer> {
+    const answer = await this.read(resources);
+    if (answer.kind !== "readings") return answer;
+    return { ...answer, readings: answer.readings.filter(({ type }) => type !== "none") };
+  }
+
   async scan({ match, prefixes = [], isKnown }: ScanStep): Promise<ScanAnswer> {
     if (!this.receive()) return DOWN;
     const matches = globMatcher(match);

@@ -53,6 +53,8 @@ export interface LockOptions {
   /** A constant instead of a random token. */
   readonly value?: string;
   readonly intent?: "leader" | "expire";
+  /** Reports progress at this interval, and stops after `until`. */
+  readonly progress?: { readonly every: number; readonly until?: number };
   /** Without it, the holder cannot be asked. */
   readonly onReleaseRequest?: "release" | "ignore";
 }
@@ -113,6 +115,7 @@ interface Call {
 interface Holding extends Call {
   readonly truth: TrueHold;
   releaseRequestedAt?: number;
+  progressAt?: number;
 }
 
 /** An application process that takes locks. */
@@ -330,10 +333,19 @@ export class Worker {
     this.#latestLock = resource;
     this.#holds.set(resource, hold);
     this.#schedule(hold, options.renewEvery, () => this.#renew(hold));
+    this.#schedule(hold, options.progress?.every, () => this.#reportProgress(hold));
     // The work goes on when its lock is lost.
     if (options.releaseAfter !== undefined)
       this.#clock.schedule(1000 * options.releaseAfter, () => this.#release(hold));
     if (options.renewEvery === undefined) this.#schedule(hold, options.ttl, () => this.#holds.delete(resource));
+  }
+
+  #reportProgress(hold: Holding): void {
+    const { every, until = Number.POSITIVE_INFINITY } = hold.options.progress ?? {};
+    if (this.#now - hold.since > 1000 * until) return;
+    hold.progressAt = this.#now;
+    if (!this.#isIdentified) this.#writable[0]?.set(`${hold.resource}:redlock-progress`, "1", 86_400_000);
+    this.#schedule(hold, every, () => this.#reportProgress(hold));
   }
 
   #release(hold: Holding): void {
@@ -470,6 +482,11 @@ export class Worker {
       validMs: 0,
       canRequestRelease: hold.options.onReleaseRequest !== undefined,
       releaseRequestedMsAgo: hold.releaseRequestedAt === undefined ? null : msAgo(hold.releaseRequestedAt),
+      progress: hold.progressAt && {
+        msAgo: msAgo(hold.progressAt),
+        longestGapMs: 1000 * (hold.options.progress?.every ?? 0),
+        note: "row 1,200",
+      },
     }));
     const waits = select(this.#waits).map((wait) => ({
       ...toEntry(wait),

@@ -3,6 +3,7 @@ import { EVIDENCE_WORLDS, PRESENCE_WORLDS } from "./evidence-worlds";
 import { LIBRARY_WORLDS } from "./library-worlds";
 import { LOST_WORLDS } from "./lost-worlds";
 import { MASTER_LIST_WORLDS } from "./master-list-worlds";
+import { PROGRESS_WORLDS } from "./progress-worlds";
 import { PURPOSE_WORLDS } from "./purpose-worlds";
 import { SERIES_WORLDS } from "./series-worlds";
 import { TRAFFIC_WORLDS } from "./traffic-worlds";
@@ -19,4 +20,5 @@ export const WORLDS = [
   ...PURPOSE_WORLDS,
   ...MASTER_LIST_WORLDS,
   ...CONNECTION_WORLDS,
+  ...PROGRESS_WORLDS,
 ];

@@ -16,6 +16,13 @@ async function payOrder(redlock: Redlock, order: string): Promise<string> {
 const ONE_ATTEMPT = { retryCount: 0 };
 
 describe.each(["real", "manual"] as const)("in %s time", (time) => {
+  test("progress throws once the lock has ended, as check does", async () => {
+    const lock = await createTestRedlock({ time }).acquire(["report"], 60_000);
+    lock.progress("row 1,200");
+    await lock.release();
+    expect(() => lock.progress()).toThrow("report has been released");
+  });
+
   test("a program locks, excludes and releases as with masters", async () => {
     const redlock = createTestRedlock({ time, ...ONE_ATTEMPT });
     const rival = redlock.connectAnother(ONE_ATTEMPT);
