@@ -201,8 +201,7 @@ async function withTemporaryFile<Result>(
     onCreated?.(path);
     return await work(path);
   } finally {
-    // On NFS this fails while the driver still has the file open, which must not hide the result.
-    await rm(folder, { recursive: true, force: true }).catch(() => undefined);
+    await rm(folder, { recursive: true, force: true });
   }
 }
 

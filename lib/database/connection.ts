@@ -4,7 +4,7 @@ import { DummyDriver, Kysely, SqliteAdapter, SqliteIntrospector, SqliteQueryComp
 import { countDrops, SerialQueue } from "@/lib/contract";
 import { Availability, isDatabaseFailure } from "./availability";
 import { IN_MEMORY, openDatabase, type StoreDatabase, type StorePlace } from "./database";
-import { checkpoint, checkpointIfAlone, errorCode } from "./sqlite-file";
+import { checkpoint, errorCode } from "./sqlite-file";
 import type { Tables } from "./tables";
 import { isCausedByRow, WriteFailure } from "./write-failure";
 
@@ -112,10 +112,8 @@ export class Connection {
   async #close(): Promise<void> {
     const { place, availability } = this;
     availability.stop();
-    // The checkpoint begins a transaction of its own, on the file's only connection. An exit while a file is being created would leave it empty.
+    // An exit while a file is being created would leave it empty.
     await Promise.allSettled([...this.#reads, ...(place.kind === "file" ? [...this.#writes, this.#opening] : [])]);
-    // If the file was replaced, the log beside it belongs to the new one.
-    if (place.kind === "file" && (await readInode(place.path)) === this.#inode) await checkpointIfAlone(this.#direct);
     const destroyed = this.#direct.destroy();
     // The pool would wait for its queries to a frozen server.
     if (place.kind === "postgres" && availability.failure !== null) destroyed.catch(() => undefined);

@@ -229,7 +229,7 @@ async function escapeExistingText(database: AnyDatabase, engine: Engine): Promis
           WHERE strpos(${column}, chr(1)) > 0`.execute(database);
         continue;
       }
-      // SQLite has the bytes after a NUL, although the driver never returned them.
+      // SQLite has the bytes after a NUL, although its text functions stop there.
       const { rows } = await sql<{ position: number; bytes: string }>`
         SELECT rowid AS position, hex(${column}) AS bytes FROM ${table}
         WHERE instr(CAST(${column} AS blob), x'00') OR instr(CAST(${column} AS blob), x'01')

@@ -10,34 +10,23 @@ import {
   SqliteQueryCompiler,
   type TransactionSettings,
 } from "kysely";
-import Database from "libsql/promise";
-import { setBounded } from "@/lib/contract";
+import { SetupError } from "./postgres-errors";
+import { errorCode } from "./sqlite-file";
+import { runInThread } from "./sqlite-thread";
 
-/** How long a write waits for that of another process, such as a command, milliseconds. */
+/** How long a statement waits for the write of another connection, such as a command's, milliseconds. */
 const BUSY_MS_MAX = 5000;
 const BUSY_PAUSE_MS = 5;
-const KEPT_STATEMENTS_MAX = 30;
-/** A longer statement inserts many rows, and is rarely repeated. */
-const KEPT_LENGTH_MAX = 1000;
 
-/** The settings of each connection. With `FULL` an entry that was written survives a loss of power. */
-const SETTINGS = ["PRAGMA synchronous = FULL", "PRAGMA foreign_keys = ON"];
+/** In earlier versions, a checkpoint beside another process's write can lose commits. */
+const VERSION_MIN = "3.51.3";
 
-/** The part of a prepared statement that is used. The package has no types for it. */
-interface Statement {
-  readonly reader: boolean;
-  all(parameters: readonly unknown[]): Promise<Record<string, unknown>[]>;
-  run(parameters: readonly unknown[]): { readonly changes: number };
-}
+/** With `FULL`, an entry that was written survives a loss of power. */
+const SETTINGS = ["PRAGMA synchronous = FULL"];
 
-/** The types of the package lack this property. */
-type OpenDatabase = Database & { readonly inTransaction: boolean };
+let lastConnection = 0;
 
-/**
- * SQLite in one file. Kysely's own dialect would commit on the event loop: on a slow disk the console's votes would be late meanwhile.
- *
- * One query or transaction uses the connection at a time.
- */
+/** SQLite in one file. Kysely lets one query or transaction use the connection at a time. */
 export function sqliteDialect(path: string, enableWal: boolean): Dialect {
   return {
     createAdapter: () => new TransactionalAdapter(),
@@ -57,12 +46,8 @@ class TransactionalAdapter extends SqliteAdapter {
 class SqliteFile implements Driver, DatabaseConnection {
   readonly #path: string;
   readonly #settings: readonly string[];
-  #database: OpenDatabase | null = null;
-  /** The latest statements that have written without an error. Preparing one waits for a turn of the event loop, with the connection held. */
-  readonly #writes = new Map<string, Statement>();
-  /** Resolves when the last caller in line has released the connection. */
-  #released: Promise<void> = Promise.resolve();
-  #release: () => void = () => {};
+  /** The number of its connection in the thread; null while it is closed. */
+  #connection: number | null = null;
 
   constructor(path: string, settings: readonly string[]) {
     this.#settings = settings;
@@ -70,49 +55,48 @@ class SqliteFile implements Driver, DatabaseConnection {
   }
 
   async init(): Promise<void> {
-    this.#database = new Database(this.#path, { timeout: BUSY_MS_MAX }) as OpenDatabase;
-    for (const setting of this.#settings) await this.#run(setting);
+    const version = process.versions.sqlite ?? "0";
+    if (version.localeCompare(VERSION_MIN, "en", { numeric: true }) < 0) {
+      throw new SetupError(
+        `this Node.js has SQLite ${version}, which can lose data. Install a Node.js with SQLite ${VERSION_MIN} or later`,
+      );
+    }
+    this.#connection = ++lastConnection;
+    try {
+      for (const setting of this.#settings) await this.#run(setting);
+    } catch (error) {
+      // Kysely destroys no driver that has failed to start.
+      await this.destroy();
+      throw error;
+    }
   }
 
   async acquireConnection(): Promise<DatabaseConnection> {
-    const previous = this.#released;
-    const { promise, resolve } = Promise.withResolvers<void>();
-    this.#released = promise;
-    await previous;
-    this.#release = resolve;
     return this;
   }
 
-  async releaseConnection(): Promise<void> {
-    this.#release();
+  async releaseConnection(): Promise<void> {}
+
+  async beginTransaction(_: DatabaseConnection, { accessMode }: TransactionSettings): Promise<void> {
+    await this.#run(accessMode === "read only" ? "BEGIN" : "BEGIN IMMEDIATE");
   }
 
-  beginTransaction(_: DatabaseConnection, { accessMode }: TransactionSettings): Promise<void> {
-    return accessMode === "read only" ? this.#run("BEGIN") : this.#beginWriting();
-  }
-
-  commitTransaction(): Promise<void> {
-    return this.#run("COMMIT");
+  async commitTransaction(): Promise<void> {
+    await this.#run("COMMIT");
   }
 
   async rollbackTransaction(): Promise<void> {
-    // After some errors, such as a full disk, SQLite has done it already.
-    if (this.#open.inTransaction) await this.#run("ROLLBACK");
+    await this.#run("ROLLBACK");
   }
 
   async destroy(): Promise<void> {
-    this.#writes.clear();
-    this.#database?.close();
-    this.#database = null;
+    const connection = this.#connection;
+    this.#connection = null;
+    if (connection !== null) await runInThread({ connection, path: this.#path });
   }
 
-  async executeQuery<Row>({ sql, parameters }: CompiledQuery): Promise<QueryResult<Row>> {
-    const statement: Statement = this.#writes.get(sql) ?? (await this.#open.prepare(sql));
-    if (statement.reader) return { rows: (await statement.all(parameters)) as Row[] };
-    this.#writes.delete(sql);
-    const { changes } = statement.run(parameters);
-    if (sql.length <= KEPT_LENGTH_MAX) setBounded(this.#writes, sql, statement, KEPT_STATEMENTS_MAX);
-    return { rows: [], numAffectedRows: BigInt(changes) };
+  executeQuery<Row>({ sql, parameters }: CompiledQuery): Promise<QueryResult<Row>> {
+    return this.#run(sql, parameters) as Promise<QueryResult<Row>>;
   }
 
   // biome-ignore lint/correctness/useYield: no query of this project is streamed
@@ -120,37 +104,18 @@ class SqliteFile implements Driver, DatabaseConnection {
     throw new Error("Queries are not streamed.");
   }
 
-  get #open(): OpenDatabase {
-    if (this.#database === null) throw new Error("The database is closed.");
-    return this.#database;
-  }
-
-  /**
-   * Waits for the lock of the file here. SQLite would wait by itself, but it would block a thread that another connection of this process may need to
-   * end its transaction.
-   */
-  async #beginWriting(): Promise<void> {
-    const until = performance.now() + BUSY_MS_MAX;
-    while (!(await this.#hasBegun(performance.now() > until))) {
-      await sleep(BUSY_PAUSE_MS);
+  /** Waits for the file's lock here. SQLite would block the thread, which another connection may need to commit. */
+  async #run(sql: string, parameters: readonly unknown[] = []): Promise<QueryResult<unknown>> {
+    let until: number | undefined;
+    for (;;) {
+      if (this.#connection === null) throw new Error("The database is closed.");
+      try {
+        return await runInThread({ connection: this.#connection, path: this.#path, sql, parameters });
+      } catch (error) {
+        until ??= performance.now() + BUSY_MS_MAX;
+        if (errorCode(error) !== "SQLITE_BUSY" || performance.now() > until) throw error;
+        await sleep(BUSY_PAUSE_MS);
+      }
     }
-  }
-
-  async #hasBegun(isLastTry: boolean): Promise<boolean> {
-    const restoreTimeout = `PRAGMA busy_timeout = ${BUSY_MS_MAX}`;
-    try {
-      // Separate calls would each wait for a turn of the event loop.
-      await this.#run(`PRAGMA busy_timeout = 0; BEGIN IMMEDIATE; ${restoreTimeout}`);
-      return true;
-    } catch (error) {
-      await this.#run(restoreTimeout);
-      const isBusy = error instanceof Error && "code" in error && String(error.code).startsWith("SQLITE_BUSY");
-      if (!isBusy || isLastTry) throw error;
-      return false;
-    }
-  }
-
-  async #run(sql: string): Promise<void> {
-    await this.#open.exec(sql);
   }
 }

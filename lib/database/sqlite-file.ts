@@ -8,7 +8,7 @@ import type { Tables } from "./tables";
 const PAGE_BYTES = 4096;
 /** How long a file may be empty because another process is creating it. */
 const CREATION_MS_MAX = 2000;
-/** How long a checkpoint waits for other connections. It must fit into the shutdown timeout. */
+/** How long a checkpoint waits for other connections. */
 const CHECKPOINT_WAIT_MS = 500;
 
 /** Damage that SQLite would not report when it opens the file. */
@@ -21,9 +21,7 @@ export function errorCode(error: unknown): string {
 }
 
 export function isDamage(error: unknown): error is Error {
-  // The driver omits the code from errors that occur while it reads rows.
-  const pattern = /SQLITE_CORRUPT|SQLITE_NOTADB|disk image is malformed|file is not a database/;
-  return error instanceof Error && pattern.test(`${errorCode(error)} ${error.message}`);
+  return ["SQLITE_CORRUPT", "SQLITE_NOTADB"].includes(errorCode(error));
 }
 
 /** @returns null when the file does not exist */
@@ -73,29 +71,7 @@ export async function checkPages(database: Kysely<Tables>, check: "quick_check" 
   if (rows[0]?.[check] !== "ok") throw new DamagedFile("it fails SQLite's integrity check");
 }
 
-/**
- * Checkpoints only as the file's last connection, as SQLite does when it closes. Beside another one it is needless, and in the bundled SQLite a
- * checkpoint can corrupt the file if another connection writes at that moment.
- */
-export async function checkpointIfAlone(database: Kysely<Tables>): Promise<void> {
-  const run = (statement: string): Promise<unknown> => sql.raw(statement).execute(database);
-  try {
-    await run("PRAGMA locking_mode = EXCLUSIVE");
-    await run("PRAGMA busy_timeout = 0");
-    // Every open connection has a shared lock on the file, so this fails unless there is no other.
-    await run("BEGIN IMMEDIATE");
-    await run("COMMIT");
-    await checkpoint(database);
-  } catch {
-    // The rows stay in the log, for the connection that closes last.
-  }
-  // The next read releases the lock, which would otherwise last until the connection is garbage-collected.
-  await run("PRAGMA locking_mode = NORMAL")
-    .then(() => run("PRAGMA schema_version"))
-    .catch(() => undefined);
-}
-
-/** Moves the write-ahead log into the main file. Closing does not: the driver keeps a connection until its statements are garbage-collected. */
+/** Moves the write-ahead log into the main file, which closing omits if the file was moved. */
 export async function checkpoint(database: Kysely<Tables>): Promise<void> {
   try {
     await sql`PRAGMA busy_timeout = ${sql.lit(CHECKPOINT_WAIT_MS)}`.execute(database);

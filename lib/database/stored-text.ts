@@ -1,6 +1,6 @@
 import { type KyselyPlugin, PostgresQueryCompiler, SqliteQueryCompiler } from "kysely";
 
-// PostgreSQL rejects NUL, the SQLite driver ends a string at it, and UTF-8 cannot hold a lone surrogate. Each is stored as U+0001 followed by the
+// PostgreSQL rejects NUL, SQLite's functions end a string at it, and UTF-8 cannot hold a lone surrogate. Each is stored as U+0001 followed by the
 // four hexadecimal digits of its code unit, written as U+0010 to U+001F so that a search for "00" does not match them. Characters are escaped
 // one by one, so `=` and LIKE work on the stored form. This is a stored format: changing it needs a migration.
 

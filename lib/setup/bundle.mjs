@@ -3,8 +3,8 @@
 import { mkdirSync, mkdtempSync, renameSync, rmSync } from "node:fs";
 import { join } from "node:path";
 
-/** Packages that load native code or their own files. A bundle finds them in the `node_modules` of a folder above it. */
-const EXTERNAL = ["libsql", "next"];
+/** Packages that load their own files. A bundle finds them in the `node_modules` of a folder above it. */
+const EXTERNAL = ["next"];
 
 /**
  * Bundles programs together with their packages.

@@ -69,10 +69,11 @@ function mayNameSession(column: string): Expression<SqlBool> {
 /** @param hidesKeys skips sessions' names and the targets of rules and silences, since matches would reveal a hidden name letter by letter */
 function hasWord(build: Build, word: string, hidesKeys: boolean): Expression<SqlBool> {
   const pattern = `%${escapeLikePattern(word.toLowerCase())}%`;
-  // SQLite lowers only ASCII, so the word is also compared as the database lowers it: otherwise "Ärger" would not find itself.
-  const asTyped = /^\p{ASCII}*$/u.test(word) ? [] : [`%${escapeLikePattern(word)}%`];
-  const isIn = (column: string, text = pattern) =>
-    build.or([text, ...asTyped].map((each) => sql<SqlBool>`LOWER(${sql.ref(column)}) LIKE LOWER(${each}) ESCAPE '\\'`));
+  // SQLite lowers only ASCII, and so does PostgreSQL with the collation C.
+  const letters = [...new Set(pattern.match(/\P{ASCII}/gu))].filter((letter) => /^\p{Lu}$/u.test(letter.toUpperCase()));
+  const lower = (column: string) =>
+    letters.reduce((text, letter) => sql`REPLACE(${text}, ${letter.toUpperCase()}, ${letter})`, sql.ref(column));
+  const isIn = (column: string, text = pattern) => sql<SqlBool>`LOWER(${lower(column)}) LIKE ${text} ESCAPE '\\'`;
   const isInName = (column: string) =>
     hidesKeys ? build.and([isIn(column), build.not(mayNameSession(column))]) : isIn(column);
   const others = build.selectFrom("action_resources").select("action_seq").where(isInName("resource"));

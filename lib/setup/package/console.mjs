@@ -3,12 +3,9 @@
 import { cpSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join, relative } from "node:path";
 
-/**
- * Next lists these files, but they are never loaded: pictures are not optimized, and no route runs in the edge environment. The database has another
- * program on each system, so npm installs it.
- */
+/** Next lists these files, but never loads them: pictures are not optimized, and no route runs in the edge environment. */
 const NOT_LOADED =
-  /\/node_modules\/(sharp|@img|semver|detect-libc|libsql|@libsql|@neon-rs)(\/|$)|capsize-font-metrics|\/(edge-runtime|@mswjs|tar)(\/|$)|experimental\.runtime\.prod\.js$/;
+  /\/node_modules\/(sharp|@img|semver|detect-libc)(\/|$)|capsize-font-metrics|\/(edge-runtime|@mswjs|tar)(\/|$)|experimental\.runtime\.prod\.js$/;
 /** Next links to the packages that it does not bundle, but npm packs no links. */
 const LINKS = ".next/standalone/.next/node_modules";
 const NOT_PACKED = /\.(map|nft\.json)$/;

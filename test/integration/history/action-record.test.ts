@@ -60,6 +60,16 @@ describeStores("a record", (newPlace) => {
     await record.close();
   });
 
+  test("finds a word in any case, also outside ASCII", async () => {
+    const record = await recordAt(await newPlace());
+    await record.append(entry("upper", { target: "lock:Ärger:1" }));
+    await record.append(entry("lower", { reason: "ärger in Köln, Straße 1" }));
+    for (const q of ["ärger", "ÄRGER", "Ärger"]) expect(await idsOf(record, { q })).toEqual(["lower", "upper"]);
+    expect(await idsOf(record, { q: "KÖLN straße" })).toEqual(["lower"]);
+    expect(await idsOf(record, { q: "arger" })).toEqual([]);
+    await record.close();
+  });
+
   test("finds no part of a session's ID for a reader who sees it masked", async () => {
     const id = "k3j9v0q8m2n7b5c1x4z6l8p0rt";
     const name = `PHPREDIS_SESSION:${id}_LOCK`;
