@@ -1,10 +1,10 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdtempSync, rmSync } from "node:fs";
+import { stat } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
-import { setTimeout as sleep } from "node:timers/promises";
 import { sql } from "kysely";
 import { expect, onTestFinished, test } from "vitest";
 import { Store } from "@/lib/database";
@@ -51,7 +51,7 @@ test("the event loop goes on during a slow statement, so that a slow disk delays
     return slow.execute(database);
   });
   await hasBegun;
-  expect(await Promise.race([writing, sleep(5, "a timer")])).toBe("a timer");
+  expect(await Promise.race([writing, stat(".").then(() => "other work")])).toBe("other work");
   await writing;
   await store.close();
 });
