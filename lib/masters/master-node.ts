@@ -171,7 +171,10 @@ export class MasterNode extends VotingNode implements Master {
     this.#noTouch = new NoTouch(this.reads, () => this.health.status().version);
     this.#sizes = new KeySizes(options.declaredHashes);
     this.#keys = new KeyReader(this.reads, this.limits, this.#noTouch, this.#sizes);
-    this.#losses.readWith((resources) => this.#keys.read(resources));
+    this.#losses.readWith(
+      (resources) => this.#keys.read(resources),
+      () => this.health.status().marker,
+    );
     if (options.sentinels === undefined) failover.start(() => this.status());
     else
       options.sentinels.onFailover = (place) => {

@@ -1,4 +1,5 @@
-import { fingerprintOf } from "@/lib/engine/redis";
+import { findLossTime, type Marker } from "@/lib/engine/core";
+import { fingerprintOf, parseToken } from "@/lib/engine/redis";
 import { type LossCause, Losses } from "@/lib/engine/redis/node-api";
 import { isGuardMarker } from "@/lib/masters/layouts";
 import type { KeyReading, ReadAnswer, ScanAnswer } from "../master";
@@ -54,14 +55,18 @@ export class KeyLosses extends Losses {
   /** When the last two complete scans of the database ended, newest first; monotonic. */
   #scansEndedAt = [Number.NEGATIVE_INFINITY, Number.NEGATIVE_INFINITY] as const;
   #flushReportedAt = Number.NEGATIVE_INFINITY;
+  #findMarker: () => Marker | undefined = () => undefined;
   #keyFoundAt = Number.NEGATIVE_INFINITY;
   #suspectedLoss: SuspectedLoss | null = null;
 
   /**
    * Sets the function that reads keys again. The caller must also pass its other read and scan answers to `noteKeys`.
+   *
+   * @param findMarker returns the restart guard's marker, as of the last probe
    */
-  readWith(read: (resources: readonly string[]) => Promise<ReadAnswer>): void {
+  readWith(read: (resources: readonly string[]) => Promise<ReadAnswer>, findMarker = this.#findMarker): void {
     this.#read = read;
+    this.#findMarker = findMarker;
   }
 
   noteKeys<Answer extends ReadAnswer | ScanAnswer>(answer: Answer): Answer {
@@ -164,6 +169,9 @@ export class KeyLosses extends Losses {
    *
    * A key is *kept* if it has the same content and was not written again. Otherwise it is *gone*, unless it may simply
    * have expired, in which case it is ignored.
+   *
+   * An engine client may have written its token again since a flush. Unless the guard's marker has survived too, such a
+   * key leaves open which database was flushed.
    */
   async #check(): Promise<void> {
     const suspectedLoss = this.#suspectedLoss;
@@ -175,13 +183,16 @@ export class KeyLosses extends Losses {
     const now = performance.now();
     const kept: KnownKey[] = [];
     const gone: KnownKey[] = [];
+    let keptTokens = 0;
     for (const { resource, type, value, elements, remainingMs } of answer.readings) {
       const known = suspectedLoss.keys.get(resource);
       if (known === undefined || type === "unknown") continue;
       const content = fingerprintOf(JSON.stringify([type, value, elements]));
       const isRewritten = suspectedLoss.isTracked && sentAt + (remainingMs ?? 0) > known.endAt + REWRITTEN_MS;
-      if (known.content === content && !isRewritten) kept.push(known);
-      else if (known.endAt > now + NEAR_END_MS) gone.push(known);
+      if (known.content === content && !isRewritten) {
+        kept.push(known);
+        if (value !== null && parseToken(value) !== null) keptTokens += 1;
+      } else if (known.endAt > now + NEAR_END_MS) gone.push(known);
       if (type === "none") this.#keys.delete(resource);
     }
     // A *durable* server synced every write and restarted from its append-only file. If it kept one key, it is assumed
@@ -190,11 +201,14 @@ export class KeyLosses extends Losses {
     // After an empty start, no key needs to prove the loss: a lock may have been renewed or taken since it was read.
     const isEmptied = suspectedLoss.cause === "restarted" && this.isRestartEmpty;
     const wasInUse = now - this.#keyFoundAt < IN_USE_MS;
+    const marker = this.#findMarker();
+    const isMarkerKept = marker !== undefined && findLossTime(marker) < this.completeUntil;
+    const survivors = isMarkerKept ? kept.length : kept.length - keptTokens;
     if ((isEmptied && wasInUse) || (!isWhole && hasLost(suspectedLoss.cause, kept, gone)))
       this.lost(suspectedLoss.cause);
     // No key tells which database was flushed. It may still have been this one: an ordinary read may have found its
     // keys missing, and so removed them from `#keys`, before the probe showed the flush.
-    else if (suspectedLoss.cause === "perhaps" && kept.length === 0) this.possibleFlushes += 1;
+    else if (suspectedLoss.cause === "perhaps" && survivors === 0) this.possibleFlushes += 1;
     this.completeUntil = suspectedLoss.completeUntil;
   }
 }
