@@ -84,6 +84,12 @@ const TROUBLES: Readonly<Record<NonNullable<Issue["trouble"]>, readonly [one: st
   faulty: ["has a fault", "have faults"],
 };
 
+function describeTrouble(trouble: keyof typeof TROUBLES, issue: Issue): readonly [one: string, many: string] {
+  if (trouble === "down" && issue.isPaused) return ["is paused", "are paused"];
+  if (trouble === "quarantined" && issue.isEmptied) return ["restarted without data", "restarted without data"];
+  return TROUBLES[trouble];
+}
+
 /** Impact and subject in one line: "10 waiting for 7m · printer". */
 export function issueTitle(issue: Issue): string {
   return [describeImpact(issue), nameSubject(issue)].filter((part) => part !== null).join(" · ");
@@ -98,8 +104,7 @@ export function nameSubject(issue: Issue): string {
   if (trouble !== null) {
     return (troubles ?? [{ trouble, nodes }])
       .map((part, index) => {
-        const [one, many] =
-          part.trouble === "down" && issue.isPaused ? ["is paused", "are paused"] : TROUBLES[part.trouble];
+        const [one, many] = describeTrouble(part.trouble, issue);
         if (part.nodes.length > 1) return `${part.nodes.length} nodes ${many}`;
         return `${index === 0 ? "Node" : "node"} ${part.nodes[0]} ${one}`;
       })

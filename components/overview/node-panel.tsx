@@ -6,7 +6,7 @@ import {
   type Cluster,
   type ClusterNode,
   capitalize,
-  GUARD_WAIT,
+  findGuardWait,
   type Issue,
   isServerEvent,
   nameNode,
@@ -15,6 +15,7 @@ import type { Timed } from "@/lib/web";
 import { clusterStatus } from "../nodes/cluster-status";
 import { Downtime } from "../nodes/downtime";
 import { RestoreButtons } from "../nodes/fault-controls";
+import { RecentLosses } from "../nodes/guard-note";
 import { mayHaveStopped, shortenFault } from "../nodes/node-faults";
 import { NodeText } from "../nodes/node-text";
 import { QuorumWords } from "../nodes/quorum-meter";
@@ -33,6 +34,9 @@ export function NodePanel({ issue, cluster, issues }: Props): ReactNode {
   const nodes = cluster.nodes.filter(({ id }) => issue.nodes.includes(id));
   const down = nodes.filter(({ state }) => state === "down");
   const stopped = down.filter(mayHaveStopped);
+  // The headline already says what happened to these.
+  const emptied = issue.isEmptied ? nodes.filter(({ voting, recentLoss }) => voting && recentLoss?.isEmptied) : [];
+  const faulty = nodes.filter((node) => !emptied.includes(node));
   const showsQuorum = clusterStatus(cluster).locking === "unknown" || down.length === 0;
   const losses = issues.filter(({ kind, nodes }) => kind === "lost" && nodes.some((id) => issue.nodes.includes(id)));
   const { exposed } = issue;
@@ -46,6 +50,11 @@ export function NodePanel({ issue, cluster, issues }: Props): ReactNode {
         <NodeText>{describeOutage(issue, cluster)}</NodeText>
       </h2>
       {showsQuorum && <QuorumWords cluster={cluster} />}
+      {findGuardWait(cluster) && (
+        <p>
+          <RecentLosses cluster={cluster} nodes={[]} />
+        </p>
+      )}
       {down.length > 0 && (
         <p className="max-w-4xl">
           {exposed === undefined && stopped.length > 0 && (
@@ -67,7 +76,7 @@ export function NodePanel({ issue, cluster, issues }: Props): ReactNode {
         ))}
         {losses.length === 0 && <EarlierLosses nodes={issue.nodes} />}
       </section>
-      <Faults nodes={nodes} cluster={cluster} />
+      {faulty.length > 0 && <Faults nodes={faulty} cluster={cluster} />}
       <div className="flex flex-wrap items-center gap-x-5 gap-y-1">
         <RestoreButtons nodes={down} />
         <PanelLink href={`/nodes#node-${encodeURIComponent(issue.nodes[0] ?? "")}`}>View nodes</PanelLink>
@@ -115,9 +124,7 @@ function Faults({ nodes, cluster }: Pick<Props, "cluster"> & { readonly nodes: r
   return (
     <ul aria-label="Faults" className="grid gap-1 text-[13px] text-mute">
       {Array.from(Map.groupBy(nodes, describeFault), ([fault, group]) => {
-        const quarantinedForMs = Math.max(
-          ...group.map((node) => node.quarantinedForMs || (node.recentLoss?.quarantinedForMs ?? 0)),
-        );
+        const quarantinedForMs = Math.max(...group.map((node) => node.quarantinedForMs));
         // The address of a node that has never responded may be the fault.
         const unanswered = group.filter(
           ({ state, lastAnswerMsAgo, shards }) => state === "down" && lastAnswerMsAgo === null && !shards,
@@ -133,8 +140,7 @@ function Faults({ nodes, cluster }: Pick<Props, "cluster"> & { readonly nodes: r
             {quarantinedForMs > 0 && (
               <>
                 {" "}
-                {group[0].quarantinedForMs > 0 ? "Quarantine ends in" : GUARD_WAIT}{" "}
-                <TimeLeft remainingMs={quarantinedForMs} takenAt={cluster.takenAt} />
+                Quarantine ends in <TimeLeft remainingMs={quarantinedForMs} takenAt={cluster.takenAt} />
               </>
             )}
           </li>

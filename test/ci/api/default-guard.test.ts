@@ -53,7 +53,7 @@ test("a restart with data is shown with its cause, and is no issue", async () =>
   expect(await listIssues()).toEqual([]);
 });
 
-test("an emptied quorum refuses locks and is an issue without an alert, until the quarantine is ended", async () => {
+test("an emptied quorum refuses locks and is an issue without an alert, until a bootstrap", async () => {
   await api.ownConsole();
   await lockBriefly();
   await api.server("a").restart();
@@ -68,7 +68,9 @@ test("an emptied quorum refuses locks and is an issue without an alert, until th
   expect(waits.map((ms) => ms > 10_000 && ms <= 30_000)).toEqual([true, true]);
   expect(refusal.votes[0]?.reason).toContain("restarted without its data");
   expect((await api.detail("next")).nextChance.text).toContain("engine clients");
-  expect(await listIssues()).toMatchObject([{ trouble: "quarantined", severity: "warning", nodes: ["a", "b"] }]);
+  expect(await listIssues()).toMatchObject([
+    { trouble: "quarantined", isEmptied: true, severity: "warning", nodes: ["a", "b"] },
+  ]);
   const { alerts } = await dataOf(callApi("alerts"), alertListSchema);
   expect(alerts.map(({ cause }) => cause)).not.toContain("quarantined");
 

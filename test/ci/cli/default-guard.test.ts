@@ -29,7 +29,7 @@ test("a job does not start while one node still has the key that the others lost
   expect(await runJob()).toMatchObject({ code: 0 });
   for (const { client } of servers) await client.set("job", "0123456789abcdef0123456789abcdef", "PX", 60_000);
   for (const server of servers.slice(1)) await server.restart();
-  expect(await runJob()).toMatchObject({ code: 75, err: expect.stringContaining("2 more in quarantine") });
+  expect(await runJob()).toMatchObject({ code: 75, err: expect.stringContaining("2 more that may have lost keys") });
   expect(await runJob("--wait", "300ms")).toMatchObject({ code: 75 });
 }, 120_000);
 

@@ -4,6 +4,7 @@ import { afterEach, describe, expect, it } from "vitest";
 import { NodesSection } from "@/components/nodes/nodes-section";
 import { NodePanel } from "@/components/overview/node-panel";
 import type { Cluster, LockState } from "@/lib/contract";
+import { listNodeIssues } from "@/lib/locks/diagnose/issues/node-issues";
 import { clearBrowser, show, stubApi } from "../../support/browser/browser-rig";
 import {
   causeOf,
@@ -229,6 +230,19 @@ describe("draining a node", () => {
 
 const REASON = "its marker is missing (first use, started empty, or flushed), so it may have forgotten votes";
 const QUARANTINED = { condition: "quarantined", quarantinedForMs: 23_000, quarantineReason: REASON } as const;
+
+it("the Overview names an empty restart once, with one countdown and no quarantine", () => {
+  const reason = "it restarted without its data";
+  const recentLoss = { cause: "emptied", reason, agoMs: 3000, quarantinedForMs: 27_000, isEmptied: true } as const;
+  const faults = (id: string) => (id === "a" ? ["Restarted in the last 10 minutes."] : []);
+  const cluster = clusterOf({ nodes: NODE_IDS.map((id) => clusterNode(id, { recentLoss, faults: faults(id) })) });
+  const [nodeIssue, ...others] = listNodeIssues(cluster);
+  expect(others).toEqual([]);
+  show(<NodePanel issues={[]} issue={causeOf({ ...nodeIssue, locks: 0 })} cluster={{ ...cluster, takenAt: null }} />);
+  expect(screen.getByRole("heading", { name: "5 nodes restarted without data" })).toBeTruthy();
+  const text = screen.getByRole("article").textContent;
+  expect(text.match(/restarted|quarantin|27(\.0)?s/gi)).toEqual(["restarted", expect.stringContaining("27")]);
+});
 
 describe("a quarantine", () => {
   it("is told on the Overview with its reason and its countdown", () => {

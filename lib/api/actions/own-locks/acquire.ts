@@ -256,11 +256,12 @@ export function reasonOf(
   const keys = refused.map(({ holder }) => (holder ? `a token with hash ${holder}` : "a non-lock key"));
   const holders = [...new Set(keys)].join(" and ");
   const quarantined = votes.filter(({ vote }) => vote === "quarantined").length;
+  const barred = hasFullGuard ? "in quarantine" : "that may have lost keys";
   const hint = quarantineHint(votes, hasFullGuard);
   switch (kind) {
     case "held_by_other":
       if (n === 1) return `Blocked by ${holders}.`;
-      return `Blocked by ${holders} on ${refused.length} of ${n} nodes${quarantined === 0 ? "" : `, with ${quarantined} more in quarantine`}; quorum is ${quorum}.`;
+      return `Blocked by ${holders} on ${refused.length} of ${n} nodes${quarantined === 0 ? "" : `, with ${quarantined} more ${barred}`}; quorum is ${quorum}.`;
     case "quorum_unreachable":
       if (n === 1) return `The node could not grant the lock.${hint}`;
       return `No quorum: ${able} of ${n} nodes could vote, ${quorum} needed.${hint}`;

@@ -208,6 +208,10 @@ export const issueSchema = z
       .literal(true)
       .optional()
       .describe("The nodes that are down are embedded ones, which an operator has paused."),
+    isEmptied: z
+      .literal(true)
+      .optional()
+      .describe("The trouble `quarantined` stands for the default guard's wait after a restart without data."),
     fault: z.string().optional().describe("For the trouble `faulty`: the fault, if all nodes have the same."),
     serverFinding: serverFindingSchema.optional().describe("Set if the issue is about a node's primaries or replicas."),
     shardOutage: z.string().optional().describe("The headline for a Redis Cluster with unread shards."),

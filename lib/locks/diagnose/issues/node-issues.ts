@@ -22,6 +22,7 @@ export interface NodeIssue
     | "troubles"
     | "unconfirmed"
     | "isPaused"
+    | "isEmptied"
     | "fault"
     | "shardOutage"
     | "serverFinding"
@@ -66,6 +67,7 @@ export function listNodeIssues(cluster: Cluster): readonly NodeIssue[] {
     })).filter(({ nodes }) => nodes.length > 0);
     const isOutage = members.some(blocksQuorum);
     const down = members.filter((node) => troubleOf(node) === "down");
+    const barred = members.filter((node) => troubleOf(node) === "quarantined");
     const [fault, otherFault] = new Set(members.map(({ faults }) => faults[0]));
     const lacksNode = members.some((node) => !servesApplications(node, cluster));
     return {
@@ -77,6 +79,7 @@ export function listNodeIssues(cluster: Cluster): readonly NodeIssue[] {
       troubles: troubles.length > 1 ? troubles : undefined,
       unconfirmed: isOutage && describeUnknownRoles(cluster) !== undefined ? true : undefined,
       isPaused: (down.length > 0 && down.every(({ process }) => process?.state === "paused")) || undefined,
+      isEmptied: (barred.length > 0 && barred.every(({ condition }) => condition !== "quarantined")) || undefined,
       fault: key === "nodes faulty" && otherFault === undefined ? fault : undefined,
       shardOutage: members.length === 1 ? describeShardOutage(members[0]) : undefined,
     };
