@@ -11,6 +11,7 @@ import { REVOKED_LAYOUT_ID } from "@/lib/masters/layouts";
 import type { Failures } from "../common/failures";
 import type { ResourceFacts } from "../holds/baselines/baselines";
 import { Holds } from "../holds/holds";
+import { type NodeKeys, toNodeKeys } from "../holds/observation";
 import type { ListConflicts } from "../holds/overlaps/list-conflicts";
 import { findRenewedOverlap, type Overlap, recallRenewedOverlap } from "../holds/overlaps/overlaps";
 import { findForcedClaims, findMarkerProof, hasReturned, listForced } from "../holds/removals/forced-tokens";
@@ -133,7 +134,9 @@ export class LockInspector {
     // A deferred expiry would look like a renewal, so the row's claims are used instead of new ones.
     const counted = this.tallyReading(resource, states, context, states === completed ? undefined : listed?.claims);
     const proof = listed ?? counted.proof;
-    const { facts } = this.gatherFacts({ ...counted, proof }, before?.uneven, context);
+    // A fresh reading can show a loss before the mirror does.
+    const nodeKeys = listed || mayBeHeld(counted.verdict) ? undefined : toNodeKeys(resource, states, context, []);
+    const { facts } = this.gatherFacts({ ...counted, proof }, before?.uneven, context, nodeKeys);
     return { states, known: counted.known, confirmedBy: proof.confirmedBy, facts, assessment: this.assess(facts) };
   }
 
@@ -173,9 +176,10 @@ export class LockInspector {
       verdict.kind === "free"
         ? this.#parts.holds.vacancies.find(resource, this.#options.rules?.match(resource) ?? null, states, context)
         : null;
-    // Only a confirmed lock has a series, a lost hold or a vacancy.
+    // Only a confirmed lock has a series, a lost hold or a vacancy. It stays confirmed while a reclaim is awaited.
     const hasPast =
       vacancy !== null ||
+      (before?.observedBy != null && this.#parts.holds.reclaims.has(resource)) ||
       (verdict.kind === "free" && (this.#parts.holds.series.find(resource) ?? findLostHold(holds, context)) !== null);
     const wasCycled = holds.findLast(({ record }) => record.kind === "hold")?.record.observedBy === "cycles";
     const proof = this.#confirmations.prove(resource, states, before, context, {
@@ -193,13 +197,17 @@ export class LockInspector {
    * Collects the facts that `assess` needs about one lock, and its current uneven period.
    *
    * @param unevenBefore the uneven period to continue; null or undefined to begin a new one
+   * @param nodeKeys the reading, if it has not been added to the holds
    */
   gatherFacts(
-    { resource, states, before, known, verdict, recognition, proof, vacancy }: TalliedReading,
+    { resource, states, before, known, verdict: tallied, recognition, proof, vacancy }: TalliedReading,
     unevenBefore: Period | null | undefined,
     context: ViewContext,
+    nodeKeys?: NodeKeys,
   ): { readonly facts: LockFacts; readonly uneven: Period | null } {
     const { now } = context;
+    const awaitsReclaim = !mayBeHeld(tallied) && this.#parts.holds.isReclaimable(resource, now, nodeKeys);
+    const verdict: Verdict = awaitsReclaim ? { ...tallied, kind: "possibly_held", freeFromMs: null } : tallied;
     const current = this.#parts.holds.findCurrent(resource);
     // While no node shows the token, an issue is still about the holder that was last seen.
     const isUnread = verdict.kind === "possibly_held" && before?.assessment.issue?.followsNodes === false;
@@ -276,6 +284,7 @@ export class LockInspector {
         (verdict.kind === "at_risk" && context.votingNodes < quorumOf(states.length)),
       hold,
       hasHoldEnded,
+      awaitsReclaim,
       holds,
       restartDoubts,
       mayLackHolder: this.#parts.holds.table.mayLackHolder(resource, now),

@@ -108,7 +108,8 @@ export class LockStore {
    * stops early in these cases, in order:
    *
    * 1. Nothing has changed since the last assessment: `same`.
-   * 2. No unexpired key is left, or the key is not to be listed, even as a possible lock: its row is removed.
+   * 2. No unexpired key is left, or the key is not to be listed, even as a possible lock: its row is removed, unless
+   *    its holder can still reclaim it.
    * 3. The reading cannot tell yet whether an interrupted hold has lasted: `same`.
    * 4. A new verdict has the token on only some reachable nodes, and needs a second reading: `unconfirmed`.
    * 5. The trace has not reached the reading: `postponed`.
@@ -314,7 +315,16 @@ export class LockStore {
     changes: readonly KeyChange[],
   ): Judgement {
     const before = this.rows.all.get(resource);
-    if (before !== undefined) this.#endHold(before, states, context, changes);
+    if (before !== undefined && !this.#endHold(before, states, context, changes)) {
+      const { facts, assessment } = this.inspector.inspect(resource, context, states);
+      const row = new LockRow(
+        { states, facts, assessment, proof: before, claims: before.claims, uneven: null, before },
+        context,
+      );
+      const isSame = row.isShownLike(before);
+      this.rows.put(row, !isSame);
+      return { kind: isSame ? "same" : "changed" };
+    }
     if (this.rows.find(resource) ?? findLostHold(this.holds.listStates(resource), context)) {
       const nodes = states.map(({ node }) => node);
       // After a large loss, all holds are ended first. Those that are dropped from memory by then need no assessment.
@@ -327,21 +337,24 @@ export class LockStore {
     return { kind: before === undefined ? "same" : "removed" };
   }
 
+  /** @returns false if the lock stays listed, since its holder can still reclaim it */
   #endHold(
     before: LockRow,
     states: readonly NodeKeyState[],
     context: ViewContext,
     changes: readonly KeyChange[],
-  ): void {
+  ): boolean {
     const { resource } = before;
-    this.rows.remove(resource);
     // A key that is still there was hidden by a rule, or overwritten with data: nobody released it.
     const remains = states.some(({ key }) => key !== null && earliestEnd(key) > context.now);
     const isRuledOut = this.#options.rules?.match(resource)?.kind === "not_locks";
     const fullMs = this.holds.findCurrentState(resource)?.fullMs ?? null;
     const end = this.holds.remove(resource, toNodeKeys(resource, states, context, changes), isRuledOut);
+    if (!remains && !isRuledOut && this.holds.isReclaimable(resource, context.now)) return false;
+    this.rows.remove(resource);
     this.#confirmations.noteEnd(before, remains ? "unknown" : end, fullMs);
     if (!remains) this.onGone(before, context.now);
+    return true;
   }
 }
 

@@ -3,6 +3,7 @@ import {
   areRecordsOfSameHold,
   createHold,
   findExactTtl,
+  findValidUntil,
   type HoldRecord,
   type InferredHold,
   type IsRetired,
@@ -250,6 +251,17 @@ export class Holds {
       return;
     }
     this.#observe(resource, seen);
+  }
+
+  /**
+   * Whether the lock's holder has lost keys and can still reclaim them.
+   *
+   * @param nodeKeys a reading that has not been added
+   */
+  isReclaimable(resource: string, now: number, nodeKeys?: NodeKeys): boolean {
+    const record = this.findCurrent(resource);
+    if (record === undefined || findValidUntil(record) <= now) return false;
+    return nodeKeys ? this.#awaitsReclaim(resource, { kind: "absence", nodeKeys }) : this.reclaims.has(resource);
   }
 
   #awaitsReclaim(resource: string, observation: Observation): boolean {

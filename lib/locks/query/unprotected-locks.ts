@@ -32,6 +32,8 @@ export function listUnprotectedLocks(store: LockStore, { statuses }: Topology, c
 /** @param hasMarkers other nodes have one, so a missing marker is a loss that no engine client has noticed yet */
 function isDistrusted({ condition, marker }: MasterStatus, hasMarkers: boolean): boolean {
   if (condition === "quarantined" || condition === "config_mismatch") return true;
+  // A bootstrap does not reach it.
+  if (condition === "unreachable") return false;
   return marker === undefined ? hasMarkers : findLossTime(marker) + RECENT_LOSS_MS > performance.now();
 }
 
@@ -40,7 +42,9 @@ function lacksKey(states: readonly NodeKeyState[], distrusted: ReadonlySet<strin
     ({ key: own }) =>
       own?.clientTag &&
       earliestEnd(own) > now &&
-      // A node that has just returned may not have been read yet, which does not show that it has the key.
-      states.some(({ node, key }) => distrusted.has(node) && key?.fingerprint !== own.fingerprint),
+      // Until a node that has returned is scanned, it is silent and shows the key that it had before its loss.
+      states.some(
+        ({ node, key, silent }) => distrusted.has(node) && (silent !== null || key?.fingerprint !== own.fingerprint),
+      ),
   );
 }

@@ -63,9 +63,18 @@ export const LOST_WORLDS: readonly World[] = [
         for (const name of [LOCK, OTHER]) simulation.worker("payroll").acquire(name, { ttl: 30 });
       },
       expected: [
+        // After a restart or failover, an engine client first has 3s to reclaim its locks.
         {
-          // After a restart or failover, an engine client first has 3s to reclaim its locks.
-          during: [cause === "flush" ? 13 : 16, 28],
+          during: [13, 16],
+          only: ENGINE,
+          status: ["possibly_held", "lost"],
+          advice: ["wait", "investigate"],
+          validUntil: 30,
+          alerts: [],
+        },
+        { during: [13, 16], only: cause === "flush" ? {} : UNIDENTIFIED, issues: ["warning lost"], status: "lost" },
+        {
+          during: [16, 28],
           issues: ["warning lost"],
           lockCount: 2,
           status: "lost",

@@ -1,6 +1,6 @@
-import { expect, onTestFinished, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { describeEnd, readHolds, readIssues } from "@/test/support/scorecard/observe";
-import { Hash } from "@/test/support/scorecard/simulated-master";
+import { Hash, type SimulatedMaster } from "@/test/support/scorecard/simulated-master";
 import { Simulation } from "@/test/support/scorecard/simulation";
 import type { Library } from "@/test/support/scorecard/worker";
 
@@ -99,4 +99,59 @@ test.each(["engine", "unidentified"] as const)("after a loss, the advice fits an
   expect(status).toBe("lost");
   expect(advice.reason).toContain("can-restart NODE");
   expect(advice.reason.includes("with this project's engine")).toBe(library !== "engine");
+});
+
+test.each([
+  { nodeCount: 1, emptied: "a", isReclaimed: true },
+  { nodeCount: 1, emptied: "a", isReclaimed: false },
+  { nodeCount: 5, emptied: "abc", isReclaimed: true },
+  { nodeCount: 5, emptied: "abc", isReclaimed: false },
+  { nodeCount: 5, emptied: "abcde", isReclaimed: true },
+])(
+  "a lock is possibly held while its reclaim is awaited: $emptied of $nodeCount emptied, reclaimed $isReclaimed",
+  async ({ nodeCount, emptied, isReclaimed }) => {
+    const { simulation, startAt } = simulate(nodeCount, "engine");
+    simulation.at(1, () => simulation.worker("sync").acquire(LOCK, { ttl: 60 }));
+    simulation.at(10, () => simulation.restartNodes(emptied, EMPTY));
+    const { inventory, readAt } = await startAt(0);
+    await readAt(9);
+    const token = simulation.masters[0]?.getString(LOCK) ?? "";
+    if (isReclaimed) simulation.at(12.6, () => simulation.onNodes(emptied, (node) => node.set(LOCK, token, 48_400)));
+
+    for (let time = 10.5; time < 12.6; time += 0.25) {
+      const lock = await readAt(time);
+      expect(lock).toMatchObject({ verdict: "possibly_held", status: "possibly_held", advice: { action: "wait" } });
+      expect(lock.holderValidityMs).toBeGreaterThan(40_000);
+      const { locks } = await simulation.clock.until(inventory.list({ q: "", sort: "resource", limit: 10 }));
+      expect(locks).toMatchObject([{ resource: LOCK, status: "possibly_held", certainty: "confirmed" }]);
+      if (time > 11) expect(await readIssues(simulation, inventory)).toEqual([]);
+    }
+    for (let time = 13; time < 20; time += 0.25) {
+      const { status } = await readAt(time);
+      expect(isReclaimed ? ["held"] : ["possibly_held", "lost"]).toContain(status);
+      if (isReclaimed) expect(await readIssues(simulation, inventory)).toEqual([]);
+    }
+    expect((await readAt(20)).status).toBe(isReclaimed ? "held" : "lost");
+    expect(await readHolds(simulation, inventory, LOCK)).toMatchObject([{ end: isReclaimed ? null : "lost" }]);
+  },
+);
+
+test.each([
+  ["before", 1],
+  ["after", 11],
+])("a lock acquired %s an empty restart blocks a bootstrap before the quarantined node is scanned", async (_, at) => {
+  const { simulation, startAt } = simulate(5, "engine");
+  const { inventory } = await startAt(0);
+  const node = simulation.masters[4] as SimulatedMaster;
+  const worker = simulation.worker("sync");
+  simulation.at(at, () => worker.acquire(LOCK, { ttl: 60 }));
+  await simulation.advanceTo(10);
+  worker.cutOff("e");
+  node.stop();
+  await simulation.advanceTo(12);
+  const status = node.status.bind(node);
+  vi.spyOn(node, "status").mockImplementation(() => ({ ...status(), condition: "quarantined" }));
+  vi.spyOn(node, "scan").mockReturnValue(new Promise(() => {}));
+  simulation.startNodes("e", EMPTY);
+  expect(await simulation.clock.until(inventory.listUnprotected())).toEqual([LOCK]);
 });

@@ -65,7 +65,7 @@ export const LOCK_STATUS_TABLE = {
   },
   possibly_held: {
     label: "unknown",
-    meaning: "Whether it is held depends on nodes that are down or not voting.",
+    meaning: "Whether it is held depends on nodes that are down, not voting or just restarted.",
     action: "Treat it as held, and check the Nodes page.",
   },
   leftover: {

@@ -108,6 +108,10 @@ const OVERRIDING_ADVICE: readonly AdviceRow[] = [
       ),
   },
   {
+    when: ({ facts }) => facts.awaitsReclaim === true,
+    advise: () => wait("Its holder has a few seconds to reclaim the lock. Otherwise it is reported as lost."),
+  },
+  {
     when: ({ facts }) => isUndecided(facts) && facts.nodeCount === 1,
     advise: () => wait("The console cannot read the key, so the holder is unknown. Fix the fault of the server first."),
   },

@@ -75,7 +75,12 @@ const STATEMENTS: Partial<Record<ConditionKind, (facts: LockFacts, evidence: str
   ],
   split: (_, evidence) => ["No client has a quorum", evidence],
   leftover: (_, evidence) => ["Keys remain on too few nodes for a quorum", evidence],
-  possibly_held: () => ["Too few nodes are available to tell whether it is held", "Treat it as held."],
+  possibly_held: ({ awaitsReclaim }) => [
+    awaitsReclaim
+      ? "Its keys are missing, but its holder may still reclaim them"
+      : "Too few nodes are available to tell whether it is held",
+    "Treat it as held.",
+  ],
   at_risk: ({ verdict, nodeCount, isInOutage }) =>
     isInOutage || nodeCount === 1
       ? ["Its holder may be unable to extend it"]

@@ -61,6 +61,8 @@ export interface LockFacts extends MissedKeyFacts {
   readonly hold: ResourceFacts;
   /** Too few nodes can be read to tell who holds the lock, but its last known hold had ended before that. */
   readonly hasHoldEnded?: boolean;
+  /** The verdict is `possibly_held` only because the holder can still reclaim the keys that it has lost. */
+  readonly awaitsReclaim?: boolean;
   /** The tokens on a minority that may have lost their quorum in a restart. */
   readonly restartDoubts?: readonly RestartDoubt[] | undefined;
   /** The lock's holds that are in memory, oldest first. */

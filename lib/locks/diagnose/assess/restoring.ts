@@ -6,7 +6,9 @@ import type { LockFacts } from "./facts";
 
 /** Whether only an outage keeps a second client from a lock on which its holder may still rely. */
 export function isExposedByRestoring(facts: LockFacts): boolean {
-  return facts.verdict.kind === "possibly_held" && (facts.lost !== null || hasTooFewKeys(facts));
+  return (
+    facts.verdict.kind === "possibly_held" && !facts.awaitsReclaim && (facts.lost !== null || hasTooFewKeys(facts))
+  );
 }
 
 /** Whether a running node has lost the holder's key, and too few others were seen to have it. */

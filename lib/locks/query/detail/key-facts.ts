@@ -82,6 +82,7 @@ function describeMissingHolder(facts: LockFacts): Record<"held" | "holder" | "re
 
 /** The age of a hold that may have ended on nodes that cannot be read. */
 function describeDoubtfulAge(facts: LockFacts): KeyFact {
+  if (facts.awaitsReclaim) return unknown("its holder may still reclaim it");
   const age = describeAge(facts);
   // Keys that were read without a quorum have an age, but it is not that of a hold.
   const { kind, firstVerdict } = facts.holds.at(-1)?.record ?? {};

@@ -89,9 +89,10 @@ export const LEFTOVER: ConditionRow = {
 
 export const POSSIBLY_HELD: ConditionRow = {
   kind: "possibly_held",
-  summary: "Unreachable nodes could complete a quorum.",
+  summary:
+    "Unreachable nodes could complete a quorum. No issue for the 3s in which an engine client can reclaim lost keys.",
   detect: ({ verdict }) => verdict.kind === "possibly_held",
-  rating: { status: "possibly_held", severity: "warning" },
+  rating: ({ awaitsReclaim }) => ({ status: "possibly_held", severity: awaitsReclaim ? null : "warning" }),
   issue: "unclear",
   followsNodes: true,
   advice: (facts) => adviseOnNodes(facts),
