@@ -9,6 +9,7 @@ import { Traffic } from "@/lib/trace/effect/traffic";
 import { CallReader } from "@/lib/trace/parse/calls";
 import { INVALID_COMMANDS, VALID_COMMANDS } from "../../support/locks/command-validity";
 import { toMonitorLine } from "../../support/locks/monitor-line";
+import { traceLines } from "../../support/locks/trace-lines";
 
 const TOKEN = "0a1b2c3d-token";
 const WARNING = /could work at once|cannot follow|at the same time|deleted the keys|outlasts? the TTL/;
@@ -157,3 +158,28 @@ describe("ShedLock", () => {
     expect(replay([`1 SET k ${TOKEN} NX PX 60000`, "1 PEXPIRE k 60", ...WAIT]).text).toMatch(/check its unit/);
   });
 });
+
+// A server can print a command late, so the next acquire may seem to come before the expiry.
+test.each([0.3, 1.5, 3, 20])(
+  "reports an expiry if the next hold begins %d ms after PEXPIRE 1, and ends the trace",
+  (ms) => {
+    const epochMs = 1_800_000_000_000;
+    const commands = [
+      [200, "10.0.0.11:1", `SET k ${TOKEN} NX PX 60000`],
+      [201, "10.0.0.11:1", "PEXPIRE k 1"],
+      [201 + ms, "10.0.0.12:1", "EVAL lock 1 k 9f8e7d6c-token 60000"],
+      [201 + ms, "lua", "EXISTS k"],
+      [201 + ms, "lua", "SET k 9f8e7d6c-token PX 60000"],
+      [202 + ms, "10.0.0.12:1", "DEL k"],
+    ] as const;
+    const lines = commands.map(([at, address, words]) => ({
+      at,
+      text: `+${((epochMs + at) / 1000).toFixed(6)} [0 ${address}] "${words.replaceAll(" ", '" "')}"`,
+    }));
+    const free = { resource: "k", type: "none", value: null, remainingMs: null, elements: null };
+    const nodes = [{ node: "a", lines, before: free, after: free }];
+    const { findings, joinedSummary } = traceLines("k", nodes, { from: 0, until: 203 + ms, epochMs });
+    expect(joinedSummary).toContain("Whether holds overlapped is unknown");
+    expect(findings).toContainEqual(expect.objectContaining({ kind: "shortened_ttl" }));
+  },
+);

@@ -6,6 +6,7 @@ import type { JoinedHold, JudgedRound } from "../../join/outcomes";
 import { type Deletion, findEnd, isProof, listLostNodes, type Overlap } from "../../join/overlaps";
 import { findTtlMs, listDone } from "../../join/rounds";
 import { compareSenders, findFirst } from "../../join/senders";
+import { CLOCK_ERROR_MS } from "../../join/timeline";
 import { distinct, type Found, type TraceFacts } from "../finding";
 import { eachClient, hasFailed, listRounds, nameOwner } from "./each-client";
 
@@ -166,12 +167,16 @@ export const keepsExtending = eachClient(({ rounds }, { join }) => {
 
 /** The holds that ended with their TTL, although that is not how their library releases. */
 export function listExpired({ join }: TraceFacts): JoinedHold[] {
-  return join.holds.filter(
-    ({ keys, isReleased, lapse, lostTo, validUntil }) =>
-      !lostTo &&
-      (lapse ?? (!isReleased && validUntil < join.until - UNSEEN_MS)) &&
-      (lapse ?? keys.every(({ hasLastTtl, isDeleted }) => !hasLastTtl && !isDeleted)),
-  );
+  const last = join.holds.findLast(({ outcome }) => outcome === "quorum");
+  // A later hold shows that no renewal is missing.
+  const hasEnded = ({ from, validUntil }: JoinedHold): boolean =>
+    validUntil < join.until - UNSEEN_MS ||
+    (last !== undefined && from < last.from && validUntil < last.from + CLOCK_ERROR_MS);
+  return join.holds.filter((hold) => {
+    const { keys, isReleased, lapse, lostTo } = hold;
+    const isUnreleased = !isReleased && keys.every(({ hasLastTtl, isDeleted }) => !hasLastTtl && !isDeleted);
+    return !lostTo && (lapse !== undefined || (isUnreleased && hasEnded(hold)));
+  });
 }
 
 export function hasExpired(facts: TraceFacts): readonly Found[] {
