@@ -23,8 +23,8 @@ interface CallRequest extends MonitorLimits {
   /** Whether to send SUBSCRIBE after MONITOR, which puts the connection under the buffer limit for subscribers. */
   readonly maySubscribe: boolean;
   readonly listeners: readonly Partial<CallListener>[];
-  /** Runs just before MONITOR. */
-  prepare?(reader: CallReader): Promise<void>;
+  /** Runs just before MONITOR. @returns the start, from which the reader's times count, on the monotonic clock */
+  prepare?(reader: CallReader): Promise<number>;
   /** Also gets the lines of other databases. @param receivedAt milliseconds since the start */
   onLine?(line: MonitorLine, receivedAt: number): void;
   /** Called with the size of each line, which is 0 for the command of a console. @returns whether the trace must end */
@@ -47,8 +47,7 @@ export function readCalls(master: Master, server: ServerAccess, request: CallReq
     const calls = new CallReader(master.database, passOn, isDragonfly);
     calls.lacksComparisons = lacksComparisons(info);
     calls.ownAddresses = server.own;
-    await request.prepare?.(calls);
-    const startedAt = performance.now();
+    const startedAt = (await request.prepare?.(calls)) ?? performance.now();
     try {
       const result = await monitor(socket, request, {
         started() {

@@ -175,7 +175,7 @@ export async function trace(
           await request.whenReady?.();
           early = (await reread()) ?? early;
           startedAt = performance.now();
-          if (requested === undefined) return;
+          if (requested === undefined) return startedAt;
           request.onStart?.(() => {
             const { lockCommands, ...listed } = requested.trace.listSoFar();
             const [now, lastAt] = [performance.now(), startedAt + (readers[0]?.lastAt ?? 0)];
@@ -184,6 +184,7 @@ export async function trace(
             const seen = confirmedAt === 0 ? null : describeSeen(lockCommands, period, startedAt);
             return { ...listed, commands: addNames(listed.commands), seen };
           });
+          return startedAt;
         },
         onLine: (line, receivedAt) => others?.add(line, receivedAt),
         isFull: () => traffic.isFull,

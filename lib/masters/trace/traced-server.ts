@@ -124,6 +124,7 @@ async function watch(
       const clients = await listClients(master, access);
       if (clients instanceof ClientList)
         for (const address of clients.listConsoleAddresses()) names.set(address, CONNECTION_NAME);
+      return performance.now();
     },
     isFull(bytes) {
       const now = performance.now();

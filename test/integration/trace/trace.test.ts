@@ -2,7 +2,7 @@ import { createRequire } from "node:module";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Redis } from "ioredis";
-import { beforeEach, expect, onTestFinished, test, vi } from "vitest";
+import { assert, beforeEach, expect, onTestFinished, test, vi } from "vitest";
 import { createCaller, createLocalCall } from "@/lib/api/run-endpoint";
 import { readSettings } from "@/lib/config";
 import { holdListSchema, refusedKeysSchema, resourceIdOf, TRACE_BYTES_MAX, traceSchema } from "@/lib/contract";
@@ -218,6 +218,28 @@ test("lists refusals over a Unix socket, and says that its connections cannot be
     keys: [{ clients: [{ role: "holder", refused: { count: 2 } }] }],
     notes: [expect.stringContaining("cannot be told apart")],
   });
+});
+
+test("a stall just before MONITOR does not move the commands back in time", async () => {
+  const [master] = createMasters([api.server("a").url]) as [MasterNode];
+  onTestFinished(() => master.close());
+  await until(() => master.status().isVoting, "the connection");
+  const trace = master.trace({
+    reading: { resource: "job", type: "none", value: null, remainingMs: null, elements: null },
+    durationMs: 30_000,
+    maxBytes: TRACE_BYTES_MAX,
+    signal: new AbortController().signal,
+    onStart: () => void Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 200),
+  });
+  let sentAt = 0;
+  const answer = await endAfter(admin(), trace, () => {
+    sentAt = performance.now();
+    return admin().set("job", TOKEN, "PX", 60_000, "NX");
+  });
+  assert(answer.kind === "traced");
+  const [stream] = answer.keys[0]?.seen.streams ?? [];
+  assert(stream?.commands.list[0]);
+  expect(stream.commands.list[0].at + stream.offsetMs).toBeGreaterThan(sentAt - 100);
 });
 
 test("refuses a second trace, and ends with its request", async () => {
