@@ -146,7 +146,8 @@ describe("selecting locks", () => {
   });
 
   it("leaves out what has no single token to compare with, and says why", async () => {
-    open({ locks: [...orders, split, foreign] });
+    // In the order of the server, with issues first. Otherwise the list replaces the rows within a second, to sort them.
+    open({ locks: [split, foreign, ...orders] });
     const several = await box(/^Select split:1 \(unavailable: several tokens/);
     await userEvent.click(several);
     expect(several.checked).toBe(false);
