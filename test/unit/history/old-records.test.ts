@@ -2,9 +2,11 @@ import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
+import { listAuditFields, listRestorable } from "@/components/history/audit-fields";
 import { type AuditEntry, auditEntrySchema } from "@/lib/contract";
 import { Store } from "@/lib/database";
 import { DatabaseAuditLog } from "@/lib/history";
+import { addLostOutcomes, entriesByLock, readAction, readRestored } from "@/lib/locks/holds/removals/operator-actions";
 
 let folder: string;
 let path: string;
@@ -51,6 +53,44 @@ test("a record of commit 3823f10 opens whole, and every entry is as it was writt
   const { entries, unreadable } = await shown(text);
   expect(entries.toReversed()).toEqual(written.map((entry) => JSON.parse(entry)));
   expect(unreadable).toBeNull();
+});
+
+// Stored format: later versions must read this sample unchanged.
+const REMOVALS_OF_0_15 = `{"id":"1","correlationId":"c1","at":1799433633196,"phase":"outcome","actor":"ann","action":"lock.force_expired","target":"session:alice","reason":"stuck","outcome":"expired","details":{"fingerprint":"9f9f5111","nodes":[{"node":"a","remainingMs":null,"reason":null,"result":"deleted"}],"keyExpiresAt":1799434232875,"activeHolderAccepted":true,"confirmedAsLock":true,"records":[{"kind":"shown","expiresAt":1799434232860,"node":"a"}],"expiries":[1799434232866],"undoId":"u1"}}
+{"id":"2","correlationId":"c2","at":1799433633234,"phase":"outcome","actor":"ann","action":"lock.restored","target":"session:alice","reason":null,"outcome":"restored","details":{"fingerprints":["9f9f5111"]}}
+{"id":"3","correlationId":"c3","at":1799433633400,"phase":"outcome","actor":"ann","action":"lock.force_expired","target":"mail:1","reason":"stuck","outcome":"expired","details":{"resources":["mail:1"],"failover":"Node a failed over during this action.","items":[{"resource":"mail:1","outcome":"expired","fingerprint":"0a1b2c3d","nodes":[{"node":"a","result":"deleted"}],"undoId":"u2"}]}}
+{"id":"4","correlationId":"c4","at":1799433633661,"phase":"intent","actor":"ann","action":"lock.force_expired","target":"job","reason":"stuck","outcome":null,"details":{"fingerprint":"1c77d0ab","nodes":"all","records":[{"node":"a","kind":"shown","expiresAt":1799434233284,"at":1799433633632},{"node":"b","kind":"unread","at":1799433633632}],"expiries":[1799434233285]}}
+`;
+
+test("the removals of 0.15 are shown, and can be undone and finished", async () => {
+  const { entries } = await shown(REMOVALS_OF_0_15);
+  const [intent, bulk, restored, single] = entries as [AuditEntry, AuditEntry, AuditEntry, AuditEntry];
+  expect([single, bulk].flatMap(({ details }) => listAuditFields(details))).toEqual(
+    expect.arrayContaining([
+      { kind: "lines", label: "Active holder accepted", lines: ["yes"] },
+      { kind: "lines", label: "Confirmed as lock", lines: ["yes"] },
+      { kind: "lines", label: "Failover", lines: ["Node a failed over during this action."] },
+    ]),
+  );
+  expect([single, bulk].flatMap(({ target, details }) => listRestorable(target, details))).toMatchObject([
+    { resource: "session:alice", undoId: "u1" },
+    { resource: "mail:1", undoId: "u2" },
+  ]);
+  expect(readRestored(restored)).toEqual(["9f9f5111"]);
+  const removals = addLostOutcomes([intent, ...entriesByLock(bulk), single]).map((entry) => readAction(entry, 0));
+  expect(removals.map((each) => each?.tokenRemoval)).toMatchObject([
+    {
+      fingerprint: "1c77d0ab",
+      outcome: "unknown",
+      expiries: [1_799_434_233_285],
+      records: [
+        { node: "a", kind: "shown", expiresAt: 1_799_434_233_284, at: 1_799_433_633_632 },
+        { node: "b", kind: "unread", at: 1_799_433_633_632 },
+      ],
+    },
+    { fingerprint: "0a1b2c3d", outcome: "expired" },
+    { fingerprint: "9f9f5111", outcome: "expired", expiries: [1_799_434_232_866] },
+  ]);
 });
 
 test.each([
