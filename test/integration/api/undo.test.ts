@@ -1,14 +1,16 @@
 // Keys that may be data are refused, and a console can put back what it removed.
 
 import { randomUUID } from "node:crypto";
-import { beforeEach, expect, test } from "vitest";
-import { createCaller } from "@/lib/api/run-endpoint";
+import { beforeEach, expect, onTestFinished, test } from "vitest";
+import { createCaller, createLocalCall } from "@/lib/api/run-endpoint";
 import type { Command, Values } from "@/lib/cli/command";
 import { forceExpire } from "@/lib/cli/commands/removal";
 import { undo } from "@/lib/cli/commands/undo";
 import { sessionOf } from "@/lib/cli/sessions/direct-session";
+import { readSettings } from "@/lib/config";
+import { resourceIdOf } from "@/lib/contract";
 import { fingerprintOf } from "@/lib/engine/redis";
-import { getCluster, getConsole } from "@/lib/server";
+import { getCluster, getConsole, openSingleCluster } from "@/lib/server";
 import { callApi, errorOf } from "../../support/console/api";
 import { apiConsole } from "../../support/console/api-console";
 import { confirmBulkRemoval } from "../../support/console/confirmed";
@@ -94,6 +96,19 @@ test.each([
   await change(SESSION);
   expect(await errorOf(act(SESSION, "undo", {}))).toMatchObject({ code: "lock_changed" });
   expect(await redis().get(SESSION)).toBe(left);
+});
+
+test("an undo after a restart says why the copy is gone", async () => {
+  const { body } = await write(SESSION);
+  const { undoId } = await readData(remove(SESSION, "force-expire", body));
+  const caller = createCaller({ name: "ann", role: "operator", patterns: null, clusters: null });
+  const later = await openSingleCluster(readSettings().config, caller, { measures: false });
+  onTestFinished(later.console.shutdown);
+  const request = { params: { id: resourceIdOf(SESSION) }, body: { undoId } };
+  await expect(createLocalCall(later, "test")("POST /locks/{id}/undo", request)).rejects.toThrow(
+    /^Nothing was changed: this console has no copy.*A restart/,
+  );
+  expect(await redis().exists(SESSION)).toBe(0);
 });
 
 test("an undo restores no key that would have expired", async () => {

@@ -17,7 +17,7 @@ import type { RemovalRequest } from "./request";
 import type { VerifiedTarget } from "./verify-target";
 
 const NO_COPY =
-  "This console has no copy of that value. Only the console that removed a key keeps one: for an hour, or until it restarts or removes the key again.";
+  "Nothing was changed: this console has no copy of the value. Only the console that removed a key keeps one, for up to an hour. A restart, an undo or another removal of the key discards it.";
 const WRITTEN = "The key was written since its removal, so the copy may be out of date. Nothing was changed.";
 const EXPIRED = "The key would have expired by now. Nothing was changed.";
 
