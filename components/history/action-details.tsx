@@ -34,7 +34,9 @@ export function ActionDetails({ event: { id, at, action, target, actor } }: Prop
         <DetailsList title="Result" fields={result.filter((field) => !requested.has(JSON.stringify(field)))} />
       </div>
       <p className="flex flex-wrap items-center gap-x-4 gap-y-2 text-[13px] text-mute">
-        {isRecent && <UndoButton size="small" items={listRestorable(target, entry?.details)} />}
+        {isRecent && action !== "lock.restored" && (
+          <UndoButton size="small" items={listRestorable(target, entry?.details)} />
+        )}
         {isLock && (
           <Link href={getLockPath(resourceIdOf(target))} prefetch={false} className="text-accent underline">
             View lock

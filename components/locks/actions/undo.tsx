@@ -41,7 +41,7 @@ function UndoDialog({ items }: Props): ReactNode {
   return (
     <Dialog
       title={`Undo the removal of ${countOf(items.length, "key")}`}
-      description="Restores the value and the original expiry, unless the key exists or the console saw a later write."
+      description="Restores the value and the original expiry, unless this console no longer has its copy, the key exists or the console saw a later write."
       onClose={() => step.kind !== "running" && closeOverlay()}
     >
       {step.kind === "asking" && (

@@ -78,3 +78,14 @@ it("History offers no Undo after an hour", async () => {
   await screen.findByText("View lock");
   expect(screen.queryByRole("button", { name: /^Undo/ })).toBeNull();
 });
+
+it("History offers no Undo of an undo that was refused", async () => {
+  const cluster = clusterOf();
+  const outcome = "refused: not_found";
+  const action = { at: cluster.readAt, action: "lock.restored", actor: "ann", target: "a", reason: null, outcome };
+  const entry = { ...action, id: "1", correlationId: "c1", phase: "outcome", details: { undoId: "u1" } };
+  stubApi({ "GET /cluster": () => [cluster], "GET /audit": () => [{ entries: [entry], nextCursor: null }] });
+  show(<ActionDetails event={{ ...action, kind: "action", id: "c1" }} />);
+  await screen.findByText("View lock");
+  expect(screen.queryByRole("button", { name: /^Undo/ })).toBeNull();
+});
