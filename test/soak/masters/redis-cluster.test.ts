@@ -112,14 +112,29 @@ test("a migrating lock never leaves the list, and can be revoked on its new shar
 test("locks on both sides of a half-migrated slot can be force-expired", async () => {
   const names = ["lock:half:{b}:moved", "lock:half:{b}:left"] as const;
   const owner = "0b7e2a52-4c1d-4f0e-9a57-3d2f6c8e1b90:1";
-  for (const name of names) await redis().client.hset(name, "mode", "read", owner, 1);
-  const finish = await redis().migrate(names[0], 0, 1);
+  for (const name of names) {
+    await redis().client.hset(name, "mode", "read", owner, 1);
+    await redis().client.expire(name, 600);
+  }
+  onTestFinished(await redis().migrate(names[0], 0, 1));
   for (const name of names) {
     const fingerprint = (await readLock(name)).holder?.fingerprint;
     expect.soft(await forceExpire(name, fingerprint)).toMatchObject({ outcome: "expired" });
     expect(await redis().client.exists(name)).toBe(0);
   }
-  await finish();
+});
+
+test("a moved lock without a TTL cannot be watched, so it stays unless an active holder is accepted", async () => {
+  const name = "lock:half:{b}:endless";
+  await redis().client.set(name, TOKEN);
+  onTestFinished(await redis().migrate(name, 1, 0));
+  expect(await forceExpire(name)).toMatchObject({
+    outcome: "none",
+    nodes: [{ reason: expect.stringContaining("hash slot is moving") }],
+  });
+  expect(await redis().client.exists(name)).toBe(1);
+  const { holdId } = await act(name, "force-expire", { ...SEEN, dryRun: true });
+  expect(await act(name, "force-expire", { ...SEEN, holdId, expiry: "any" })).toMatchObject({ outcome: "expired" });
 });
 
 test("a hung shard makes only its own locks unknown", async () => {
