@@ -6,6 +6,9 @@ import { pause } from "./waiting-line";
 /** Added to a round trip, which a rival needs to release the keys of its failed attempt. */
 const RELEASE_MARGIN_MS = 5;
 
+/** A longer round trip is a stall, which must not make an attempt keep its keys several times as long. */
+const ROUND_TRIP_MS_MAX = 200;
+
 /** For how many such releases the nodes are asked again. */
 const RELEASES = 3;
 const ASKS_PER_ROUND_TRIP = 16;
@@ -17,14 +20,14 @@ const ASKS_PER_ROUND_TRIP = 16;
  *
  * Only a grant replaces a refusal. A key that has changed may be that of a holder whose request arrived late.
  *
- * @param roundTripMs the longest of the attempt
+ * @param longestMs the longest round trip of the attempt
  * @returns the votes, with the grants that followed
  */
 export async function askRefusersAgain(
   { clock, nodes }: Engine,
   request: AcquireRequest,
   votes: readonly VoteSoFar<MarkedVote>[],
-  roundTripMs: number,
+  longestMs: number,
 ): Promise<readonly VoteSoFar<MarkedVote>[]> {
   const latest = [...votes];
   const sink = {
@@ -32,6 +35,7 @@ export async function askRefusersAgain(
       if (vote.kind === "granted" && latest[nodeIndex]?.kind === "refused") latest[nodeIndex] = vote;
     },
   };
+  const roundTripMs = Math.min(longestMs, ROUND_TRIP_MS_MAX);
   const releaseMs = roundTripMs + RELEASE_MARGIN_MS;
   const lastAskAt = clock.now() + RELEASES * releaseMs;
   while (clock.now() < lastAskAt + releaseMs && latest.some(({ kind }) => kind === "refused")) {

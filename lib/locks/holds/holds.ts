@@ -56,7 +56,7 @@ import { Attempts } from "./verdict/attempts";
 const SETTLE_MS = 2500;
 /** A waiter acquires within this time of a release. */
 const RETRY_MS = 250;
-/** An attempt that the restart guard refuses keeps its keys for less than this. */
+/** An attempt that the restart guard refuses normally keeps its keys for less than this. */
 const REFUSED_MS = 1000;
 const SETTLING_MAX = 200_000;
 /** The most holds that one call reconsiders or counts, so that it takes only a few milliseconds. */
@@ -432,6 +432,7 @@ export class Holds {
       .list(resource)
       .findLast(({ hold: { record } }) => record.kind === "hold" && record.fingerprint === fingerprint);
     if (entry === undefined) return;
+    if (entry.hold.mayBeRefused) entry.hold = { ...entry.hold, mayBeRefused: false };
     const { record, finishedAt } = entry.hold;
     // A `claim` says that the client still holds the lock. A report is skipped in two cases:
     // - No release is known: it is a claim of a lasting hold whose start is proven, and the lock has no past holds.
@@ -577,10 +578,13 @@ export class Holds {
       if (!isLasting(hold)) {
         // This entry was queued while the hold lasted. The hold's end has queued a later one, which settles it.
         if (isQueuedAgain) continue;
-        const { end, startedAt, seenAt } = hold.record;
-        const isRefused = hold.mayBeRefused && end === "released" && seenAt - startedAt < REFUSED_MS;
+        const { end, startedAt, seenAt, renewals } = hold.record;
+        const holder = hold.findHolder?.() ?? null;
+        // A slow node prolongs an attempt. A client that responds would have reported a hold of that length.
+        const isUnreported = renewals === 0 && holder?.client.status === "responsive";
+        const isRefused = hold.mayBeRefused && end === "released" && (seenAt - startedAt < REFUSED_MS || isUnreported);
         const isAttempt = isRefused || this.attempts.hasFailed(hold);
-        this.#step(entry, { kind: "settled", at: now, holder: hold.findHolder?.() ?? null, isAttempt }, now);
+        this.#step(entry, { kind: "settled", at: now, holder, isAttempt }, now);
       }
       if (hold.mayBeRefused) entry.hold = { ...entry.hold, mayBeRefused: false };
       this.#offer(entry, now);

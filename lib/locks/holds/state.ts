@@ -84,7 +84,7 @@ export interface HoldDraft {
   isRenewalUndated: boolean;
   /** The last write was not seen to be a renewal. It may be an acquire, so no renewal is expected. */
   mayBeReacquired: boolean;
-  /** It began while the restart guard may have refused it, see `isContested`, and has not settled yet. */
+  /** It began while the restart guard may have refused it, see `isContested`, and has neither settled nor been reported. */
   mayBeRefused: boolean;
   findHolder: Reading["findHolder"];
   /** Its token identifies this holder, so a later write of the same value is this holder's. */

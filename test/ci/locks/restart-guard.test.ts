@@ -89,6 +89,17 @@ test.for([
   expect(await readHolds()).toMatchObject([{ client: { name: "first" }, end: "lost" }]);
 });
 
+test("a refused attempt that waits for a slow node is no holder", async () => {
+  const { world, connect, listDoubleHolders } = await loseLock(3, "flush");
+  const patient = await connect("patient", { nodeTimeoutMs: 5000 });
+  await lockOnce(patient);
+  await sleep(1500);
+  await world.servers[1]?.client.client("PAUSE", 600, "WRITE");
+  await expect(patient.acquire([LOCK], 60_000, { retryCount: 0 })).rejects.toThrow();
+  await sleep(4500);
+  expect(listDoubleHolders()).toEqual([]);
+});
+
 test.for([1, 3])("an engine client without the guard is a second holder on %i nodes", async (nodes) => {
   const { connect, second, listDoubleHolders } = await loseLock(nodes, "restart");
   await expect(second.acquire([LOCK], 60_000, { retryCount: 5, retryDelay: 100 })).rejects.toThrow();
