@@ -1,15 +1,8 @@
 "use client";
 
 import type { ReactNode } from "react";
-import {
-  type Alert,
-  type AlertCause,
-  countOf,
-  describeSuccessor,
-  type HistoryKind,
-  resourceIdOf,
-} from "@/lib/contract";
-import { formatDuration, useAlerts, useIssues, useServerTime, useStableOrder } from "@/lib/web";
+import { type Alert, type AlertCause, describeSuccessor, type HistoryKind, resourceIdOf } from "@/lib/contract";
+import { formatDuration, useAlerts, useServerTime, useStableOrder } from "@/lib/web";
 import { LockLink } from "../clients/client-identity";
 import { rangeAround, withRange } from "../history/use-range";
 import { AdviceText } from "../locks/detail/lock-advice";
@@ -23,6 +16,7 @@ import { PanelLink } from "../ui/panel";
 import { Loaded } from "../ui/states";
 import { Hint } from "../ui/tooltip";
 import { Messages } from "./messages";
+import { PendingAlerts } from "./pending-alerts";
 import { Receivers } from "./receivers";
 import { SilenceDialog } from "./silence-dialog";
 import { Silences } from "./silences";
@@ -30,7 +24,6 @@ import { Silences } from "./silences";
 /** Alerts, silences, notification channels and recent deliveries. */
 export function AlertsSection() {
   const state = useAlerts();
-  const issues = useIssues().data?.total ?? 0;
   const blocked = useBlockedReason();
   return (
     <div className="grid gap-4">
@@ -40,9 +33,6 @@ export function AlertsSection() {
           label="About alerts"
           text="Current alerts and those of the last hour: about the quorum, a quarantine, two holders, and critical locks that are stuck or have no TTL."
         />
-        {issues > 0 && state.data?.alerts.every(({ endedAt }) => endedAt !== null) && (
-          <PanelLink href="/">{countOf(issues, "issue")} without an alert</PanelLink>
-        )}
         <Button
           size="small"
           className="ml-auto"
@@ -56,6 +46,7 @@ export function AlertsSection() {
         {(list) => (
           <>
             <AlertRows alerts={list.alerts} />
+            <PendingAlerts />
             <Silences list={list} />
             <Receivers webhooks={list.webhooks} />
             <Messages deliveries={list.deliveries} />

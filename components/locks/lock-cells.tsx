@@ -26,6 +26,7 @@ import { type RowTimes, useRowTimes, useSeenFor } from "./row-times";
 import { BarAt } from "./validity-bar";
 import { UnconfirmedValidity } from "./validity-note";
 import { isPossibleLock } from "./verdicts";
+import { LastProgress } from "./work-progress";
 
 // The parts of a row, for the table, the cards and the Overview. They have few elements and one timer, because scrolling renders many rows.
 
@@ -54,8 +55,9 @@ function listExtraEvidence(lock: LockState): LockState["evidence"] {
   return lock.evidence.filter(({ kind }) => kind !== "no_expiry" && kind !== "minority" && kind !== lock.status);
 }
 
-/** The evidence that the holder, the waiters or the age already show. */
+/** The evidence that the holder, its progress, the waiters or the age already show. */
 const IN_OTHER_COLUMNS = [
+  "no_progress",
   "queue_stalled",
   "renewed_long",
   "never_renewed",
@@ -76,13 +78,14 @@ function listStatusDetails(lock: LockState): readonly string[] {
   ].filter((detail) => detail !== null);
 }
 
-export const StatusDetails = memo(function StatusDetails({ lock }: Props): ReactNode {
+export const StatusDetails = memo(function StatusDetails({ lock }: Pick<TimedProps, "lock">): ReactNode {
   const text = listStatusDetails(lock).join(", ");
   const title = [text, ...listExtraEvidence(lock).map((each) => each.text)].join("\n");
   return (
-    text && (
+    (text || lock.progress) && (
       <span title={title} className="line-clamp-2 whitespace-normal text-[12px] text-mute leading-[15px]">
-        {text}
+        {lock.progress && <LastProgress lock={lock} />}
+        {lock.progress && text ? `, ${text}` : text}
       </span>
     )
   );

@@ -26,6 +26,7 @@ import { CopyCommand, StepButtons } from "../locks/detail/step-buttons";
 import { getHost } from "../locks/holder-connection";
 import { isFromTrace } from "../locks/impact";
 import { Conclusions } from "../locks/trace/conclusions";
+import { PendingAlertText } from "../locks/work-progress";
 import { NodeText } from "../nodes/node-text";
 import { ServerFindingText } from "../nodes/server-finding";
 import { RunbookLink } from "../rules/runbook-link";
@@ -273,6 +274,11 @@ function Figures({ issue, lock, list: { takenAt, readAt }, children }: FiguresPr
             </span>
           )}
         </>
+      )}
+      {issue.pendingAlert && (
+        <span className="text-mute">
+          <PendingAlertText of={issue.pendingAlert} takenAt={takenAt} />
+        </span>
       )}
       {issue.past !== undefined && (
         <span className="text-mute">

@@ -5,6 +5,7 @@ import type { Timed } from "@/lib/web";
 import { NodeText } from "../../nodes/node-text";
 import { Conclusions, selectOtherConclusions } from "../trace/conclusions";
 import { meaningOf } from "../verdicts";
+import { PendingAlertText } from "../work-progress";
 import { DeadlockCycle, findCycle } from "./deadlock-cycle";
 import { OldHolderWarning } from "./holder-facts";
 import { isBusyLock, keepHeight } from "./keep-height";
@@ -26,6 +27,11 @@ export function LockDiagnosis({ lock }: Props): ReactNode {
         <h2 className="font-semibold text-[18px]">
           <NodeText>{lock.diagnosis.headline || meaningOf(lock, lock.quorum === 1)}</NodeText>
         </h2>
+        {lock.pendingAlert && (
+          <p className="text-mute">
+            <PendingAlertText of={lock.pendingAlert} takenAt={lock.takenAt} />
+          </p>
+        )}
         <LockWarnings lock={lock} />
         {!advisesOnlyFix(lock) && (
           <NextStep key={isBusyLock(lock) ? undefined : lock.holder?.fingerprint} advice={lock.advice}>

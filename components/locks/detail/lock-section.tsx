@@ -15,6 +15,7 @@ import { findOwnHold } from "../acquire/release-button";
 import { KeySearch } from "../key-search";
 import { LockStatus } from "../lock-status";
 import { useOwnTrace } from "../trace/lock-trace";
+import { LastProgress } from "../work-progress";
 import { BlockingTree } from "./blocking-tree";
 import { Fold } from "./fold";
 import { keepHeight } from "./keep-height";
@@ -123,6 +124,11 @@ function Details({ lock }: { readonly lock: Timed<LockDetail> }): ReactNode {
       {traceLeads && tabs}
       <LockServerFindings lock={lock} />
       {lock.traceWarning && !replacesWarning && <TraceWarningCard of={lock.traceWarning} />}
+      {lock.progress && lock.evidence.every(({ kind }) => kind !== "no_progress") && (
+        <p className="wrap-anywhere font-semibold">
+          <LastProgress lock={lock} />
+        </p>
+      )}
       {severity !== null && <LockDiagnosis lock={lock} />}
       <section aria-label="Facts" className={CARD}>
         {" "}

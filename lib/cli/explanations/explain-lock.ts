@@ -176,6 +176,8 @@ const JSON_FIELDS = [
   "advice",
   "hasBaseline",
   "diagnosis",
+  "progress",
+  "pendingAlert",
   "rule",
   "holder",
   "owners",

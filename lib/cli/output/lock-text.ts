@@ -4,6 +4,7 @@ import {
   advisesOnlyFix,
   CONCLUSION_IS_OUTDATED,
   describeHolder,
+  describePendingAlert,
   describeRefused,
   findChosenPurpose,
   formatAdvice,
@@ -39,6 +40,7 @@ export function describeDiagnosis(lock: LockDetail): string[] {
     lock.restartWarning ?? [],
     lock.unfinishedWarning ?? [],
     facts.length === 0 ? [] : facts.join(" "),
+    lock.pendingAlert ? describePendingAlert(lock.pendingAlert) : [],
   ].flat();
 }
 

@@ -62,7 +62,7 @@ test("a lost lock has one validity on all pages, and is no leftover", async ({ p
   await expect(page.getByRole("row", { name: /job-/ })).toHaveText([/job-left/]);
 
   await openPage(page, `${running.url}/alerts`);
-  await expect(page.getByRole("link", { name: /issues? without an alert/ })).toBeVisible();
+  await expect(page.getByRole("region", { name: "Pending alerts" })).toContainText(/Sends no alert|Alerts in/);
 });
 
 test("the counts include a lost lock whose last key is on a node that is down", async ({ page }) => {

@@ -4,7 +4,7 @@ import { expect, test } from "vitest";
 import { ISSUES_OF_ALERT, type PendingAlert } from "@/lib/contract";
 import { SeededRandom } from "@/lib/engine/testing";
 import { readIssues } from "@/test/support/scorecard/observe";
-import { Simulation } from "@/test/support/scorecard/simulation";
+import { type Settings, Simulation } from "@/test/support/scorecard/simulation";
 import { LOCK } from "@/test/support/scorecard/world";
 import { runs } from "../../support/soak";
 
@@ -22,7 +22,7 @@ function createStory(seed: number): Simulation {
     seed,
     nodeCount: pick(1, 1, 3),
     library: pick("engine", "unidentified"),
-    rules: pick({}, {}, {}, { [LOCK]: 400 }, { [LOCK]: "leader" as const }),
+    rules: pick<Settings["rules"]>({}, {}, {}, { [LOCK]: 400 }, { [LOCK]: "leader" as const }),
   });
   const { worker, at } = simulation;
   const [usual, holder] = [worker("usual"), worker("holder")];

@@ -482,11 +482,14 @@ export class Worker {
       validMs: 0,
       canRequestRelease: hold.options.onReleaseRequest !== undefined,
       releaseRequestedMsAgo: hold.releaseRequestedAt === undefined ? null : msAgo(hold.releaseRequestedAt),
-      progress: hold.progressAt && {
-        msAgo: msAgo(hold.progressAt),
-        longestGapMs: 1000 * (hold.options.progress?.every ?? 0),
-        note: "row 1,200",
-      },
+      progress:
+        hold.progressAt === undefined
+          ? undefined
+          : {
+              msAgo: msAgo(hold.progressAt),
+              longestGapMs: 1000 * (hold.options.progress?.every ?? 0),
+              note: "row 1,200",
+            },
     }));
     const waits = select(this.#waits).map((wait) => ({
       ...toEntry(wait),

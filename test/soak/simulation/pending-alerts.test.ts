@@ -1,0 +1,2 @@
+// The same test, with more seeds.
+import "../../ci/simulation/pending-alerts.test";
