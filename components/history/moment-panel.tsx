@@ -54,7 +54,7 @@ function Moment({ moment }: { readonly moment: HistoryMoment }) {
                 <NodeText>{node}</NodeText>
               </b>{" "}
               <span className={state === "admitted" ? "text-mute" : "font-semibold text-bad"}>
-                {state === "admitted" ? "up" : (STATE_WORDS[state] ?? state)}
+                {state === "admitted" ? "up" : (STATE_WORDS[state] ?? state.replaceAll("_", " "))}
               </span>
               {since !== null && (
                 <span className="text-mute">

@@ -10,7 +10,7 @@ import { Link } from "../ui/link";
 
 /** Shown while the data on screen is out of date. */
 export function StaleBanner() {
-  const { staleBecause } = useConnection();
+  const { state, staleBecause } = useConnection();
   if (staleBecause === null) return null;
   return (
     <div role="alert" className="border-bad border-b bg-bad-soft">
@@ -18,7 +18,7 @@ export function StaleBanner() {
         <CloudOff aria-hidden className="mt-0.5 size-4 shrink-0 text-bad" />
         <span>
           <b className="text-bad">Stale data:</b> {staleBecause}. Countdowns are paused and actions are disabled.
-          Reconnecting…
+          {state === "removed" ? " Choose another cluster." : " Reconnecting…"}
         </span>
       </p>
     </div>

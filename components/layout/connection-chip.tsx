@@ -8,6 +8,7 @@ const LOOKS: Readonly<Record<ConnectionState, { readonly word: string; readonly 
   reconnecting: { word: "reconnecting", dot: "bg-risk" },
   polling: { word: "polling", dot: "bg-risk" },
   offline: { word: "offline", dot: "bg-bad" },
+  removed: { word: "removed", dot: "bg-bad" },
   resting: { word: "paused", dot: "bg-edge" },
 };
 

@@ -3,8 +3,9 @@ import {
   type Cluster,
   countOf,
   describeOtherClients,
-  describeUnknownRoles,
+  describeOutageDoubt,
   findGuardWait,
+  isLockedOut,
 } from "@/lib/contract";
 import { nodeLook } from "./node-looks";
 
@@ -24,8 +25,9 @@ export function clusterStatus(cluster: Cluster): ClusterStatus {
   const { voting, nodes } = cluster;
   const needed = `${quorum} needed`;
   const single = nodes.some(({ shards }) => shards !== undefined) ? "Redis Cluster" : "Node";
-  const doubt = describeUnknownRoles(cluster);
-  if (doubt !== undefined) return { locking: "unknown", tone: "bad", title: "Possible outage", meaning: doubt };
+  const doubt = describeOutageDoubt(cluster);
+  const title = isLockedOut(cluster) ? "Login refused" : "Possible outage";
+  if (doubt !== undefined) return { locking: "unknown", tone: "bad", title, meaning: doubt };
   if (canLose < 0) {
     return {
       locking: "stopped",
@@ -52,7 +54,7 @@ export function clusterStatus(cluster: Cluster): ClusterStatus {
         locking: "works",
         tone: "ok",
         title: n === 1 ? `${single} up` : `${n} of ${n} nodes up`,
-        meaning: `This console cannot acquire locks. ${describeOtherClients(cluster)}`,
+        meaning: describeOtherClients(cluster, "Available to applications."),
       };
     }
     // A quarantine or drain stops every client with the full restart guard, not only this console.

@@ -9,10 +9,11 @@ export interface NodeLook {
 
 const DOWN: NodeLook = { word: "down", tone: "bad", isVoting: false };
 const PAUSED: NodeLook = { ...DOWN, word: "paused" };
+const LOGIN_REFUSED: NodeLook = { ...DOWN, word: "login refused" };
 
 /** Whether a node does not answer, for whatever reason. */
 export function isNodeDown(node: ClusterNode): boolean {
-  return [DOWN, PAUSED].includes(nodeLook(node));
+  return [DOWN, PAUSED, LOGIN_REFUSED].includes(nodeLook(node));
 }
 
 /** State of a node in one word. The process comes first, then the connection, then why it may not vote. */
@@ -20,6 +21,7 @@ export function nodeLook(node: ClusterNode): NodeLook {
   const { process, state, condition } = node;
   if (process?.state === "starting") return { word: "starting", tone: "unk", isVoting: false };
   if (process?.state === "paused") return PAUSED;
+  if (node.isLoginRefused) return LOGIN_REFUSED;
   const hasFault = process !== null && (process.state !== "running" || process.link === "partitioned");
   if (hasFault || state === "down") return DOWN;
   if (state === "loading") return { word: "loading", tone: "unk", isVoting: false };

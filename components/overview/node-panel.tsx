@@ -12,6 +12,8 @@ import {
   nameNode,
 } from "@/lib/contract";
 import type { Timed } from "@/lib/web";
+import { useClusters } from "../clusters/clusters-context";
+import { openConnectionDialog } from "../clusters/connection-dialog";
 import { clusterStatus } from "../nodes/cluster-status";
 import { Downtime } from "../nodes/downtime";
 import { RestoreButtons } from "../nodes/fault-controls";
@@ -19,6 +21,7 @@ import { RecentLosses } from "../nodes/guard-note";
 import { mayHaveStopped, shortenFault } from "../nodes/node-faults";
 import { NodeText } from "../nodes/node-text";
 import { QuorumWords } from "../nodes/quorum-meter";
+import { Button } from "../ui/button";
 import { TimeAgo } from "../ui/clock-time";
 import { PanelLink } from "../ui/panel";
 import { TextWithDurations, TimeLeft } from "../ui/time-left";
@@ -31,8 +34,9 @@ type Props = { readonly issue: Issue; readonly cluster: Timed<Cluster>; readonly
 
 /** An issue with nodes: a headline, the next step, and a line for each fault. Nodes has the details. */
 export function NodePanel({ issue, cluster, issues }: Props): ReactNode {
+  const { current, mayConnect } = useClusters();
   const nodes = cluster.nodes.filter(({ id }) => issue.nodes.includes(id));
-  const down = nodes.filter(({ state }) => state === "down");
+  const down = nodes.filter(({ state, isLoginRefused }) => state === "down" && !isLoginRefused);
   const stopped = down.filter(mayHaveStopped);
   // The headline already says what happened to these.
   const emptied = issue.isEmptied ? nodes.filter(({ voting, recentLoss }) => voting && recentLoss?.isEmptied) : [];
@@ -79,6 +83,9 @@ export function NodePanel({ issue, cluster, issues }: Props): ReactNode {
       {faulty.length > 0 && <Faults nodes={faulty} cluster={cluster} />}
       <div className="flex flex-wrap items-center gap-x-5 gap-y-1">
         <RestoreButtons nodes={down} />
+        {mayConnect && current?.isDemo === false && nodes.some(({ isLoginRefused }) => isLoginRefused) && (
+          <Button onClick={() => openConnectionDialog(current.id)}>Edit connection…</Button>
+        )}
         <PanelLink href={`/nodes#node-${encodeURIComponent(issue.nodes[0] ?? "")}`}>View nodes</PanelLink>
         {issue.locks > 0 ? (
           <PanelLink href={`/locks?q=${encodeURIComponent(issue.search)}`}>{affected}</PanelLink>

@@ -2,8 +2,8 @@ import {
   assessAvailability,
   type Cluster,
   type ClusterNode,
+  describeOutageDoubt,
   describeShardOutage,
-  describeUnknownRoles,
   formatDuration,
   SEE_EXPOSED_LOCKS,
 } from "@/lib/contract";
@@ -19,12 +19,12 @@ export const noQuorum: Rule = {
     const missing = missingIn(cluster);
     if (canLose >= 0 || missing.every(({ id }) => silences.some(({ node, until }) => node === id && until > now)))
       return [];
-    const doubt = describeUnknownRoles(cluster);
+    const doubt = describeOutageDoubt(cluster);
     const impact = `Clients cannot acquire locks while ${n === 1 ? `the ${missing[0]?.shards ? "Redis Cluster" : "server"} is` : "these nodes are"} unavailable to them too.`;
     return [
       problemOf("no_quorum", missing, {
         title:
-          n === 1
+          n === 1 && doubt === undefined
             ? (describeShardOutage(missing[0]) ?? `Redis server ${namesOf(missing)} is unavailable`)
             : `${doubt === undefined ? "No quorum" : "Possible outage"}: ${available} of ${n} nodes available, ${quorum} needed`,
         text: `${doubt ?? impact}${describeFaults(missing)}`,
@@ -85,7 +85,7 @@ export function maintenanceIn({ nodes }: Cluster, before: readonly string[]): st
 }
 
 function isDown(node: ClusterNode): boolean {
-  return !isAnswering(node) && node.state !== "loading";
+  return !isAnswering(node) && node.state !== "loading" && !node.isLoginRefused;
 }
 
 /** Nodes with the same fault share a sentence. */

@@ -18,6 +18,7 @@ export { readHistory } from "./past/read-history";
 export { readIncidents } from "./past/read-incidents";
 export { readMoment } from "./past/read-moment";
 export { readReruns } from "./past/reruns";
+export { readServerEvents } from "./past/server-events";
 export { AUDIT_SPOOL_FOLDER, AuditSpool, importAuditFile } from "./pending/audit-spool";
 export { identifyDatabase, listFiles as listPendingFiles, writeDurably } from "./pending/files";
 export { HistorySpool } from "./pending/history-spool";

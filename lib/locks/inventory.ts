@@ -62,7 +62,7 @@ export class Inventory {
   readonly tracing: Pick<Parts["tracing"], "describe" | "listen">;
   readonly serverEvents: Pick<Parts["serverEvents"], "list" | "onLoss">;
   /** The primaries and replicas behind the nodes. */
-  readonly servers: Pick<Parts["servers"], "assess" | "refresh">;
+  readonly servers: Pick<Parts["servers"], "assess" | "refresh" | "pastFailovers">;
   /** How late the timers of this process have been. */
   readonly eventLoopDelay: Pick<Parts["delay"], "gap" | "recentMs">;
   readonly values: Pick<LockStore["holds"]["values"], "find">;

@@ -256,6 +256,10 @@ export class MasterNode extends VotingNode implements Master {
     return sumRising(this.#listCounters().flatMap((counters) => counters.list()));
   }
 
+  listLastingErrors(): readonly string[] {
+    return RisingCounters.listLasting(this.#listCounters());
+  }
+
   needsSecondReading(names?: readonly string[]): boolean {
     return this.#listCounters().some((counters) => counters.needsSecondReading(names));
   }

@@ -277,6 +277,8 @@ export interface Master extends LockNode {
   findTraceObstacle?(signal: AbortSignal): Promise<string | null>;
   /** The errors and evictions that keep occurring on this node's servers, the most frequent first. */
   listRising?(): readonly RisingCounter[];
+  /** The counters of the errors that have kept occurring, and that no healthy client causes. */
+  listLastingErrors?(): readonly string[];
   /** Whether the next probe may add to `listRising`, because the node has too few recent readings. */
   needsSecondReading?(counters?: readonly string[]): boolean;
   /** The servers on which MONITOR can run for this node: its one server, or the primaries of a Redis Cluster. */

@@ -47,6 +47,10 @@ const OUTDATED_MS = 2500;
 const RECURRING_COUNTERS = "CROSSSLOT OOM READONLY MISCONF NOREPLICAS CLUSTERDOWN WRONGPASS NOPERM"
   .split(" ")
   .map((code) => `errorstat_${code}`);
+const MOVED = "errorstat_MOVED";
+/** An error is lasting once it has occurred `RISES_MIN` times, over at least this time. */
+const LASTING_MS = 30_000;
+const CALLS = /^(cmdstat_\w+):calls=(\d+).*rejected_calls=(\d+)/gm;
 const RECURS_MS = 120_000;
 const SAMPLE_MS = 4000;
 const BURST_MS = 7000;
@@ -62,7 +66,7 @@ export class RisingCounters implements InfoWatch {
   readonly #ownErrors: Counts;
   readonly #now: () => number;
   #readings: Reading[] = [];
-  /** Fewer readings over a longer time, with only `RECURRING_COUNTERS`. */
+  /** Fewer readings over a longer time, with only `RECURRING_COUNTERS`, `MOVED` and a Cluster's commands. */
   #samples: Reading[] = [];
 
   /** @param ownErrors the running totals of the console's own errors, by counter */
@@ -82,7 +86,7 @@ export class RisingCounters implements InfoWatch {
       const isAfterPause = previous !== undefined && sentAt - previous.at > OUTDATED_MS;
       const reading = { at: this.#now(), counts: parseCounters(info), ownBefore };
       this.#readings = [...(isAfterPause ? [] : this.#listRecent()), reading];
-      this.#sample(reading);
+      this.#sample(reading, info);
     };
   }
 
@@ -108,6 +112,23 @@ export class RisingCounters implements InfoWatch {
     return [...frequent, ...others.flatMap((counter) => this.#findRecurring(counter) ?? [])];
   }
 
+  /** @param members the servers of one node */
+  static listLasting(members: readonly RisingCounters[]): string[] {
+    // A client that follows MOVED runs the command on another member, so that error counts only if runs are missing.
+    const excess = new Map<string, number>();
+    for (const samples of members.map((member) => member.#samples)) {
+      const { at = 0, counts = [] } = samples.at(-1) ?? {};
+      const first = samples.findLast((each) => at - each.at >= LASTING_MS) ?? samples[0];
+      for (const [name, count] of counts)
+        excess.set(name, (excess.get(name) ?? 0) + count - (first?.counts.get(name) ?? 0));
+    }
+    const isIgnored = excess.entries().some(([name, count]) => name.startsWith("cmdstat_") && count >= RISES_MIN);
+    return [...RECURRING_COUNTERS, ...(isIgnored ? [MOVED] : [])].filter((counter) => {
+      const found = members.flatMap((member) => member.#findRecurring(counter, RISES_MIN) ?? []);
+      return found.some(({ mayBeHarmless, withinMs }) => !mayBeHarmless && withinMs >= LASTING_MS);
+    });
+  }
+
   #listFrequent(): RisingCounter[] {
     const readings = this.#listRecent();
     const [first, ...later] = readings;
@@ -123,11 +144,12 @@ export class RisingCounters implements InfoWatch {
   }
 
   /** A counter is reported until it has been still for twice its longest pause, and at most for `RECURS_MS`. */
-  #findRecurring(counter: string): RisingCounter | null {
+  #findRecurring(counter: string, risesMin = 2): RisingCounter | null {
     const all = this.#listRises(counter, this.#samples);
     const last = all.at(-1);
     if (last === undefined) return null;
     const rises = all.filter(({ at }) => last.from - at <= RECURS_MS);
+    if (rises.length < risesMin) return null;
     const [first = last] = rises;
     const pauseMs = Math.max(...rises.map(({ at }, index) => at - (rises[index - 1]?.at ?? at)));
     const now = this.#now();
@@ -150,10 +172,13 @@ export class RisingCounters implements InfoWatch {
     return rises;
   }
 
-  #sample(reading: Reading): void {
+  #sample(reading: Reading, info: string): void {
     const { at, ownBefore } = reading;
     if (at - (this.#samples.at(-1)?.at ?? Number.NEGATIVE_INFINITY) < SAMPLE_MS) return;
-    const counts = RECURRING_COUNTERS.map((counter) => [counter, getCount(reading, counter)] as const);
+    const counts = [...RECURRING_COUNTERS, MOVED].map((counter) => [counter, getCount(reading, counter)] as const);
+    // A command's rejections less its runs. Runs count extra, since the members are sampled at different times.
+    for (const [, command = "", runs, rejections] of info.includes("cluster_enabled:1") ? info.matchAll(CALLS) : [])
+      counts.push([command, Number(rejections) - 1.5 * Number(runs)]);
     // The earlier of two rises must stay for as long as the later one is reported, and so must the sample before it.
     const kept = this.#samples.filter((each) => at - each.at < 2.5 * RECURS_MS);
     this.#samples = [...kept, { at, counts: new Map(counts.filter(([, count]) => count !== 0)), ownBefore }];

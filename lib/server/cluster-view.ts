@@ -2,6 +2,7 @@ import {
   type Cluster,
   type ClusterNode,
   capitalize,
+  explainCounter,
   mayLackLocks,
   type ReadingReport,
   RISING_MAX,
@@ -114,6 +115,9 @@ function nodeOf(
   // A fault is an issue on the overview. Evictions deserve one; a standing risk does not.
   const evictions = warnings.filter(({ code }) => code === "keys_evicted").map(({ message }) => message);
   const risks = warnings.filter(({ code }) => code !== "keys_evicted").map(({ message }) => `Warning: ${message}`);
+  // A replica's READONLY errors are a finding about its primary's servers.
+  const lasting = isDown || status.replica ? [] : (master.listLastingErrors?.() ?? []);
+  const errors = lasting.map((counter) => `${explainCounter(counter).join(" keep occurring: ")}.`);
   const openToOthers = !topology.originals.has(master.id) && isOpenToOthers(status, topology.singleServer !== null);
   return {
     id: master.id,
@@ -129,6 +133,7 @@ function nodeOf(
     undrainable: status.isUndrainable,
     condition: status.condition,
     voting: canGrant(status),
+    isLoginRefused: status.isLoginRefused || undefined,
     openToOthers,
     isCopy: topology.singleServer !== null && topology.singleServer !== master.id,
     replicaOf: status.replica?.primary ?? undefined,
@@ -151,7 +156,7 @@ function nodeOf(
     evictionPolicy: status.evictionPolicy,
     keys: isDown ? null : status.keys,
     lastAnswerMsAgo: status.lastAnswerMsAgo === null ? null : Math.round(status.lastAnswerMsAgo),
-    faults: faultsOf([...faults, ...evictions], own?.process().state ?? null),
+    faults: faultsOf([...faults, ...evictions, ...errors], own?.process().state ?? null),
     notes: isDown ? [] : [...risks, ...notes],
     rising: isDown ? undefined : listNodeRising(master, status),
     isRisingPending: (!isDown && status.uptimeMs !== null && master.needsSecondReading?.()) || undefined,

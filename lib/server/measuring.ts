@@ -1,5 +1,5 @@
 import { once } from "node:events";
-import { assessAvailability, type Cluster, isUnanswered } from "@/lib/contract";
+import { assessAvailability, type Cluster, isLockedOut, isUnanswered } from "@/lib/contract";
 import { type Clocks, repeat } from "@/lib/engine/core";
 import {
   BUCKET_MS,
@@ -122,7 +122,9 @@ export function startMeasuring(parts: MeasuringParts): Measuring {
       measurements.interrupt(Math.round(wallClock() - (clock.now() - from)));
     gapNotedFrom = from;
     try {
-      measurements.observe(measurementOf(parts));
+      // A console that cannot log in observes nothing, so the history gets a gap and not an outage.
+      if (isLockedOut(parts.cluster())) measurements.interrupt(wallClock());
+      else measurements.observe(measurementOf(parts));
     } catch (error) {
       log("error", "A measurement for the history failed.", {}, error);
     }
@@ -221,7 +223,10 @@ function measurementOf({ inventory, cluster, incidents, wallClock }: MeasuringPa
   const { resources, counters } = inventory.record.listProblems(PROBLEM_LOCKS_MAX);
   return {
     at: wallClock(),
-    nodes: status.nodes.map((node) => ({ node: node.id, state: isUnanswered(node) ? "unreachable" : node.condition })),
+    nodes: status.nodes.map((node) => ({
+      node: node.id,
+      state: node.isLoginRefused ? "login_refused" : isUnanswered(node) ? "unreachable" : node.condition,
+    })),
     ...{ voting, n, counts: counters.confirmedCounts, problems: counters.problems },
     periods: inventory.record.takeIssuePeriods(resources),
     doubleHolders: incidents.list(),

@@ -1,7 +1,7 @@
 import { OTHER_PATTERNS } from "@/lib/contract";
 import type { Store } from "@/lib/database";
 import { type Clocks, waitAtMost } from "@/lib/engine/core";
-import { listPatterns, listPatternsOf, readLearned, readRecentHolds } from "@/lib/history";
+import { listPatterns, listPatternsOf, readLearned, readRecentHolds, readServerEvents } from "@/lib/history";
 import { addLostOutcomes, Families, type Inventory, isMaskedName } from "@/lib/locks";
 import type { OpenRecord } from "./record";
 import { log } from "./telemetry/log";
@@ -19,7 +19,7 @@ interface Selection {
 
 const EVERYTHING: Selection = { isWanted: () => true };
 
-/** Loads the past of these locks and their families, or else of all locks. No hold is loaded twice. */
+/** Loads the failovers, and the past of these locks and their families, or else of all locks. No hold is loaded twice. */
 export type LoadPast = (resources?: readonly string[]) => Promise<void>;
 
 /**
@@ -28,7 +28,7 @@ export type LoadPast = (resources?: readonly string[]) => Promise<void>;
  */
 export function createPastLoader(
   { store, audit }: Pick<OpenRecord, "store" | "audit">,
-  { record, names }: Inventory,
+  { record, names, servers }: Inventory,
   { clock, wallClock }: Clocks,
 ): LoadPast {
   const asked = new Set<string>();
@@ -37,6 +37,9 @@ export function createPastLoader(
   let isComplete = false;
 
   const load = async (resources?: readonly string[]): Promise<void> => {
+    const events = await readServerEvents(store, { from: wallClock() - PERIOD_MS, to: wallClock() }, () => false);
+    servers.pastFailovers = events.filter(({ kind }) => kind === "failover");
+    if (resources?.length === 0) return;
     const { patterns, isWanted } = resources ? await selectFamilies(store, resources) : EVERYTHING;
     const stored = await readRecentHolds(store, patterns);
     const learned = await readLearned(store, isWanted);
@@ -55,7 +58,7 @@ export function createPastLoader(
   };
 
   return async (resources) => {
-    if (isComplete || resources?.every((resource) => asked.has(resource))) return;
+    if (isComplete || (resources?.length && resources.every((resource) => asked.has(resource)))) return;
     for (const resource of resources ?? []) asked.add(resource);
     const attempt = async (): Promise<void> => {
       if (!store.isAvailable) return;

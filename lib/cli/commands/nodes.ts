@@ -3,9 +3,10 @@ import {
   type Cluster,
   type ClusterNode,
   describeOtherClients,
+  describeOutageDoubt,
   describeRecentLosses,
+  describeRising,
   describeShardOutage,
-  describeUnknownRoles,
   findGuardWait,
   formatDuration,
   GUARD_WAIT,
@@ -13,7 +14,7 @@ import {
   servesApplications,
 } from "@/lib/contract";
 import { type Command, EXIT, type Output, UsageError, type Values } from "../command";
-import { awaitRefusedWrites } from "../explanations/rising";
+import { awaitRefusedWrites, NODE_COUNTERS } from "../explanations/rising";
 import { describeNodeServers } from "../output/servers";
 import { plain, printTable } from "../output/text";
 import { probeTracking } from "../sessions/observation";
@@ -25,7 +26,8 @@ export const nodes: Command = {
   defersPast: true,
   summary: "Show the nodes and whether they can grant locks.",
   async run({ output, signal }, session) {
-    await Promise.all([probeTracking(session), awaitRefusedWrites(session, signal)]);
+    const failovers = session.direct?.cluster.loadPast?.([]);
+    await Promise.all([probeTracking(session), awaitRefusedWrites(session, signal), failovers]);
     const cluster = await session.readCluster();
     const { nodes: all, quorum } = cluster;
     const identifyHolders = session.direct?.cluster.config.identifyHolders === true;
@@ -34,7 +36,7 @@ export const nodes: Command = {
       const rows = all.map((node) => [
         nameRedisCluster(node, cluster) ?? node.id,
         node.shards ? `found through ${node.address}` : node.address,
-        node.state,
+        node.isLoginRefused ? "login refused" : node.state,
         describeCondition(node, cluster),
         node.version ?? "",
       ]);
@@ -44,7 +46,9 @@ export const nodes: Command = {
         const id = nameRedisCluster(node, cluster) ?? node.id;
         const servers = node.isCopy ? [] : describeNodeServers(node, cluster.readAt);
         if (servers.length > 0) for (const line of ["", `Servers of ${id}:`, ...servers]) output.print(plain(line));
-        for (const text of [...faults, ...notes]) output.note(`${id}: ${plain(text)}`);
+        const rising = node.rising?.filter(({ counter }) => NODE_COUNTERS.includes(counter)) ?? [];
+        const errors = describeRising(rising, false).map(({ label, text }) => `${label}: ${text}`);
+        for (const text of [...faults, ...errors, ...notes]) output.note(`${id}: ${plain(text)}`);
         if (identification?.reason)
           output.note(`${id}: Identify holders is ${identification.state}: ${plain(identification.reason)}.`);
       }
@@ -79,10 +83,11 @@ function summarize(cluster: Cluster): string {
     cluster.canLose < 0 && canLose >= 0 ? ` The console cannot acquire locks. ${describeOtherClients(cluster)}` : "";
   const [first] = cluster.nodes;
   const outage = describeShardOutage(first);
+  const doubt = describeOutageDoubt(cluster);
+  if (n === 1 && doubt !== undefined) return plain(doubt);
   if (n === 1 && outage !== undefined) return `${plain(outage)}.`;
   if (n === 1)
     return `The ${first?.shards ? "Redis Cluster" : "server"} is ${canLose < 0 ? "unavailable" : "available"}.${scope}`;
-  const doubt = describeUnknownRoles(cluster);
   return `Voting nodes: ${cluster.voting} of ${n}. Quorum: ${quorum}.${findGuardWait(cluster) ? " New locks wait." : ""}${doubt === undefined ? scope : ` ${plain(doubt)}`}`;
 }
 

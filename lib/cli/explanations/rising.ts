@@ -14,6 +14,8 @@ import type { Session } from "../session";
 
 const WAIT_MS_MAX = 2000;
 const WAIT_STEP_MS = 100;
+/** The errors that `nodes` shows while they are rising. */
+export const NODE_COUNTERS: readonly string[] = [...FAULT_COUNTERS, "errorstat_MOVED"];
 
 /** The counters that may explain a lock; undefined if none can. It may first wait for the nodes' next probe. */
 export async function readLockRising(
@@ -38,10 +40,10 @@ export async function readLockRising(
   }
 }
 
-/** Waits until a direct command can tell whether a client keeps writing to a replica. */
+/** Waits until a direct command can tell whether a client's writes keep being refused. */
 export async function awaitRefusedWrites({ direct }: Session, signal: AbortSignal): Promise<void> {
   await direct?.cluster.inventory.servers.refresh(true);
-  const isPending = () => direct?.cluster.masters.some((master) => master.needsSecondReading?.(["errorstat_READONLY"]));
+  const isPending = () => direct?.cluster.masters.some((master) => master.needsSecondReading?.(NODE_COUNTERS));
   for (let stepsLeft = WAIT_MS_MAX / WAIT_STEP_MS; stepsLeft > 0 && isPending() && !signal.aborted; stepsLeft -= 1)
     await sleep(WAIT_STEP_MS);
 }

@@ -108,6 +108,8 @@ export interface MasterStatus extends Omit<NodeStatus, "node"> {
   readonly replicaAddresses?: readonly string[];
   /** The server refuses the writes of every client, or a refused login hides whether it does. */
   readonly refusesWrites?: boolean;
+  /** The server, or its Sentinels, refuse the login of this process. Other clients may be unaffected. */
+  readonly isLoginRefused?: boolean;
   /** Why the server refuses even a script that only deletes, with the next step. In a Redis Cluster, see `shards`. */
   readonly refusesDeletions?: string | undefined;
   /** The cause and next step if the address is a Sentinel's, or Sentinel names a replica. No client can lock through it. */

@@ -20,6 +20,7 @@ const LIMITS: Readonly<Record<ConnectionState, readonly [ageMs: number, because:
   live: [SILENCE_MS_MAX, "the console is not responding"],
   polling: [SILENCE_MS_MAX, "the console is not responding"],
   offline: [GRACE_MS, "the console cannot be reached"],
+  removed: [GRACE_MS, "this connection was removed"],
   connecting: [SILENCE_MS_MAX, "waiting for the console"],
   reconnecting: [GRACE_MS, "connection to the console lost"],
   resting: [GRACE_MS, "connection to the console lost"],

@@ -1,11 +1,13 @@
 import { STREAM_PING_MS } from "@/lib/contract";
 import { addressOf } from "../requests/address";
+import { asApiError } from "../requests/api-error";
 
 /**
  * live: the event stream is open. reconnecting: it broke, and the browser tries again. polling: there is no stream, so data is
- * requested every two seconds. offline: those requests fail too. resting: the tab is in the background.
+ * requested every two seconds. offline: those requests fail too. removed: the console lacks the page's cluster.
+ * resting: the tab is in the background.
  */
-export type ConnectionState = "connecting" | "live" | "reconnecting" | "polling" | "offline" | "resting";
+export type ConnectionState = "connecting" | "live" | "reconnecting" | "polling" | "offline" | "removed" | "resting";
 
 /** Three missed pings. After this time the connection counts as dead. */
 export const SILENCE_MS_MAX = 3 * STREAM_PING_MS;
@@ -185,14 +187,12 @@ export class LiveStream<Events> {
   }
 
   async #pollOnce(): Promise<void> {
-    let isAnswered = true;
-    try {
-      await this.#options.poll();
-    } catch {
-      isAnswered = false; // the state becomes "offline"
-    }
+    const state = await this.#options.poll().then(
+      (): ConnectionState => "polling",
+      (error: unknown): ConnectionState => (asApiError(error).code === "not_found" ? "removed" : "offline"),
+    );
     if (!this.#isPolling) return;
-    this.#enter(isAnswered ? "polling" : "offline");
+    this.#enter(state);
     clearTimeout(this.#nextPoll);
     this.#nextPoll = setTimeout(() => void this.#pollOnce(), POLL_MS);
   }

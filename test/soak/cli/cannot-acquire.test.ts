@@ -4,6 +4,9 @@ import { randomBytes } from "node:crypto";
 import { createConnection } from "node:net";
 import { Redis } from "ioredis";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
+import { issueListSchema } from "@/lib/contract";
+import { callApi, dataOf } from "../../support/console/api";
+import { startConsoleForTest } from "../../support/console/api-console";
 import { type CommandLine, makeCommandLine } from "../../support/console/command-line";
 import { startConsole } from "../../support/console/console";
 import { startRedisCluster } from "../../support/servers/redis-cluster";
@@ -127,6 +130,28 @@ describe("a lock without a key", () => {
     const answer = await askUntil(nodes, /^MOVED errors: .* on a: .*one client for the whole Cluster/m);
     expect(answer + (await run(nodes, "nodes"))).not.toMatch(ALL_CLEAR);
   });
+
+  test("a client that ignores redirects is a warning, and one that follows each redirect is none", async () => {
+    const cluster = await startRedisCluster();
+    onTestFinished(() => cluster.stop());
+    const nodes = `${cluster.url(0)}#a`;
+    await startConsoleForTest((env) => Object.assign(env, { REDLOCK_NODES: nodes }));
+    const readIssues = async () => (await dataOf(callApi("causes"), issueListSchema)).causes;
+    // The key is on the second shard.
+    const send = (member: number) => cluster.member(member).client.unlink("lock:{c}");
+    const isLasting = async () => {
+      await send(0).catch(() => send(1));
+      expect(await readIssues()).toEqual([]);
+      return performance.now() - startedAt > 45_000;
+    };
+    const startedAt = performance.now();
+    await until(isLasting, "the redirects to last longer than a fault needs", 90_000);
+    await keepTrying(cluster.url(0), (client) => client.hset("lock:{c}", "holder", 1));
+    await expect
+      .poll(readIssues, { timeout: 60_000 })
+      .toMatchObject([{ severity: "warning", fault: expect.stringMatching(/^MOVED errors keep occurring/) }]);
+    await expect.poll(() => run(nodes, "nodes")).toContain("MOVED errors");
+  }, 180_000);
 
   test("the console's own checks of a failed shard are no finding, also through several addresses", async () => {
     const cluster = await startRedisCluster();

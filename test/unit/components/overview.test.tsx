@@ -146,11 +146,12 @@ describe("the Overview", () => {
   });
 
   it.each([
-    [2, true],
-    [20, false],
-  ])("mentions a failover from %i minutes ago that the console did not see: %s", async (minutes, isShown) => {
+    [2, true, "isFromSentinels"],
+    [9, true, "isRecorded"],
+    [20, false, "isFromSentinels"],
+  ])("mentions a failover from %i minutes ago that the console did not see: %s", async (minutes, isShown, source) => {
     const cluster = clusterOf();
-    const failover = { at: cluster.readAt - minutes * 60_000, isFromSentinels: true as const };
+    const failover = { at: cluster.readAt - minutes * 60_000, [source]: true };
     const servers = [{ servers: [{ address: "new:6379", role: "primary" as const }], failover, findings: [] }];
     const nodes = cluster.nodes.map((node, at) => (at === 0 ? { ...node, servers } : node));
     await open({ now: [] }, { cluster: { ...cluster, nodes } });

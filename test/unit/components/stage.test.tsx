@@ -1,5 +1,6 @@
 import { act, fireEvent, screen, waitFor } from "@testing-library/react";
 import { afterEach, expect, it, vi } from "vitest";
+import { AcquireButton } from "@/components/locks/acquire/acquire-dialog";
 import { DayStrip } from "@/components/stage/day-strip";
 import { FreePlay } from "@/components/stage/free-play";
 import { buildFreePlayDiagram } from "@/components/stage/free-play-diagram";
@@ -233,4 +234,14 @@ it("a holder keeps its lock if a renewal succeeds in time, and loses it when its
   expect(updateValidity(failing, fingerprint, null, 8999)).toEqual(failing);
   expect(updateValidity(failing, fingerprint, null, 9000)).toBeNull();
   expect(updateValidity(before, "another", renewed(14_000, {}), 1000)).toBeNull();
+});
+
+it("healthy nodes that grant no locks to the console show that only at Acquire", async () => {
+  const nodes = [clusterNode("a", { voting: false, openToOthers: true })];
+  wall(clusterOf({ n: 1, quorum: 1, nodes, voting: 0, canLose: -1 }));
+  await screen.findByText(/Available to applications/);
+  expect(document.body.textContent).not.toContain("cannot acquire");
+  show(<AcquireButton>Acquire</AcquireButton>);
+  const button = await screen.findByRole("button", { name: /too few nodes grant locks to this console/ });
+  expect(button.getAttribute("aria-disabled")).toBe("true");
 });

@@ -173,3 +173,29 @@ test("once the server has stopped counting by code, its errors are shown as a to
     { label: "Errors", text: expect.stringMatching(/^20 in 5s: counting by code is off.*CONFIG RESETSTAT/) },
   ]);
 });
+
+/** Probes two members of a Redis Cluster each second. The first rejects each SET with this error. */
+function probeCluster(code: string, seconds: number, isFollowed: boolean): string[] {
+  let now = 0;
+  const members = [0, 1].map(() => new RisingCounters(new Map(), () => now));
+  const stats = (run: number, rejected: number): string =>
+    `cluster_enabled:1\r\nerrorstat_${code}:count=${rejected}\r\n` +
+    `cmdstat_set:calls=${run},usec=1,usec_per_call=1.00,rejected_calls=${rejected},failed_calls=0\r\n`;
+  for (let second = 0; second <= seconds; second += 1) {
+    now = 1000 * second;
+    members[0]?.beginReading(false)(stats(0, 2 * second));
+    members[1]?.beginReading(false)(stats(isFollowed ? 2 * second : 0, 0));
+  }
+  return RisingCounters.listLasting(members);
+}
+
+test.each([
+  ["MOVED", 35, false, true],
+  ["MOVED", 20, false, false],
+  ["MOVED", 300, true, false],
+  ["CROSSSLOT", 35, false, true],
+  ["NOPERM", 35, false, false],
+  ["NOSCRIPT", 35, false, false],
+])("%s errors for %is, with the command run elsewhere: %s, are a fault: %s", (code, seconds, isFollowed, isFault) => {
+  expect(probeCluster(code, seconds, isFollowed)).toEqual(isFault ? [`errorstat_${code}`] : []);
+});

@@ -1,5 +1,6 @@
 import { expect, onTestFinished, test, vi } from "vitest";
-import { describeEnd, readHolds, readIssues } from "@/test/support/scorecard/observe";
+import type { Inventory } from "@/lib/locks";
+import { describeEnd, readCluster, readHolds, readIssues } from "@/test/support/scorecard/observe";
 import { Hash, type SimulatedMaster } from "@/test/support/scorecard/simulated-master";
 import { Simulation } from "@/test/support/scorecard/simulation";
 import type { Library } from "@/test/support/scorecard/worker";
@@ -155,3 +156,41 @@ test.each([
   simulation.startNodes("e", EMPTY);
   expect(await simulation.clock.until(inventory.listUnprotected())).toEqual([LOCK]);
 });
+
+async function checkRestarts(simulation: Simulation, inventory: Inventory) {
+  const reader = { role: "admin" as const, patterns: null };
+  const question = { keepsData: false, hasRules: true, reader, readCluster: () => readCluster(simulation, inventory) };
+  return (await simulation.clock.until(inventory.restarts.check(question))).nodes;
+}
+
+test.each([
+  ["no lock", "", "yes yes yes yes"],
+  ["a lock on all nodes", "abcde", "yes yes yes yes"],
+  ["a lock that needs the node that is down", "abce", "not_yet not_yet not_yet yes"],
+  ["a lock that may be held", "abe", "not_yet not_yet yes yes"],
+])("while one of five nodes is down, the restart checks are certain with %s", async (_, nodes, answers) => {
+  const { simulation, startAt } = simulate(5);
+  simulation.at(1, () => simulation.onNodes(nodes, (node) => node.set(LOCK, TOKEN, 600_000)));
+  simulation.at(10, () => simulation.masters[4]?.stop());
+  const { inventory, readAt } = await startAt(0);
+  await readAt(20);
+  const checks = await checkRestarts(simulation, inventory);
+  expect(checks.slice(0, 4).map(({ answer }) => answer)).toEqual(answers.split(" "));
+});
+
+test.each([
+  ["renews", { ttl: 8, renewEvery: 2 }, true],
+  ["does not renew", { ttl: 600 }, false],
+])(
+  "a restart check says whether waiting helps for a holder that %s after it lost a key",
+  async (_, hold, isEndless) => {
+    const { simulation, startAt } = simulate(3);
+    simulation.at(1, () => simulation.worker("sync").acquire(LOCK, hold));
+    simulation.at(20, () => simulation.restartNodes("a", EMPTY));
+    const { inventory, readAt } = await startAt(0);
+    await readAt(40);
+    const [, check] = await checkRestarts(simulation, inventory);
+    expect(check?.answer).toBe("not_yet");
+    expect(/Waiting will not help.*make it release the lock/.test(`${check?.summary}`)).toBe(isEndless);
+  },
+);

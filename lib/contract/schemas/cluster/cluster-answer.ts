@@ -126,6 +126,7 @@ export const nodeSchema = z
       .enum(["admitted", "quarantined", "drained", "config_mismatch", "unsafe", "clock", "degraded", "unreachable"])
       .describe("The node's fitness to vote, in one word. `admitted` is normal."),
     voting: z.boolean().describe("The node can grant a lock now."),
+    isLoginRefused: z.literal(true).optional().describe("The console cannot log in. Applications may be unaffected."),
     openToOthers: z
       .boolean()
       .optional()
@@ -351,19 +352,24 @@ export function describeRecentLosses({ nodes, n }: Pick<Cluster, "nodes" | "n">)
 export const GUARD_WAIT = "New locks of engine clients wait for up to";
 
 /** What is known about other clients while the console cannot acquire, although enough nodes are available. */
-export function describeOtherClients({ nodes }: Pick<Cluster, "nodes">): string {
+export function describeOtherClients({ nodes }: Cluster, otherwise = "Other clients may still acquire locks."): string {
   if (nodes.some(({ replicaOf }) => replicaOf !== undefined))
     return "Applications must acquire locks only on the primary, not on its replicas.";
   if (nodes.some(({ isCopy, shards }) => isCopy && shards !== undefined))
     return "The members of a Redis Cluster give a client only one vote: applications must use one client for the whole Cluster.";
   if (nodes.some(({ isCopy }) => isCopy)) return "Several addresses of one server give a client only one vote.";
-  return "Other clients may still acquire locks.";
+  return otherwise;
 }
 
-/** Why a missing quorum may be no outage: the nodes could be one working primary and its replicas. */
-export function describeUnknownRoles(
-  cluster: Pick<Cluster, "n" | "voting" | "nodes" | "embedded">,
-): string | undefined {
+/** Whether the quorum is missing only because nodes refuse the console's login. */
+export function isLockedOut(cluster: Cluster): boolean {
+  const { canLose } = assessAvailability(cluster);
+  return canLose < 0 && cluster.nodes.filter((node) => node.isLoginRefused && !node.isCopy).length >= -canLose;
+}
+
+/** Why a missing quorum may be no outage: a refused login, or the nodes could be one primary and its replicas. */
+export function describeOutageDoubt(cluster: Cluster): string | undefined {
+  if (isLockedOut(cluster)) return "The console cannot log in, and does not know whether applications can lock.";
   if (cluster.embedded || assessAvailability(cluster).canLose >= 0) return undefined;
   const unknown = cluster.nodes.filter(({ role, state }) => role === null && state === "down");
   const [primary, ...others] = cluster.nodes.filter((node) => !unknown.includes(node) && node.replicaOf === undefined);

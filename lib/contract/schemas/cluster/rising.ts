@@ -1,4 +1,4 @@
-// The errors and evictions that keep occurring on the nodes. They are facts about a whole server, and raise no issue.
+// The errors and evictions that keep occurring on the nodes. They are facts about a whole server.
 
 import * as z from "zod";
 import { formatDuration } from "../../helpers/duration";
@@ -121,13 +121,13 @@ export function describeRising(rising: Rising, namesNodes: boolean): { label: st
     const count = group.reduce((sum, each) => sum + each.count, 0).toLocaleString("en-US");
     const seconds = Math.max(1, Math.round(Math.max(...group.map(({ withinMs }) => withinMs)) / 1000));
     const place = namesNodes ? ` on ${group.map(({ node }) => node).join(", ")}` : "";
-    const [label, meaning] = explainCounter(group[0]);
+    const [label, meaning] = explainCounter(group[0].counter, group[0].evictionPolicy);
     const figure = `${count} in ${formatDuration(1000 * seconds)}${place}`;
     return { label, text: meaning === undefined ? `${figure}.` : `${figure}: ${meaning}.` };
   });
 }
 
-function explainCounter({ counter, evictionPolicy }: Rising[number]): [label: string, meaning: string | undefined] {
+export function explainCounter(counter: string, evictionPolicy?: string): [label: string, meaning: string | undefined] {
   if (counter === "rejected_connections")
     return ["Refused connections", "maxclients is reached, or protected mode turns a client away"];
   if (counter === "evicted_keys")

@@ -89,6 +89,7 @@ export const serverGroupSchema = z
       .strictObject({
         at: epochMs.describe("When the console noticed it, or the Sentinels date it (Unix time in ms)."),
         from: z.string().optional().describe("Address of the former primary, if known."),
+        isRecorded: z.literal(true).optional().describe("It is known from the history, and preceded this console."),
         isFromSentinels: z
           .literal(true)
           .optional()

@@ -10,7 +10,7 @@ import { type ServerEvent, serverEventSchema } from "./server-events";
 
 const nodeStateSchema = z
   .string()
-  .describe("The node's `condition` as in `GET /cluster`, or `unknown` if no console was observing.");
+  .describe("The node's `condition` as in `GET /cluster`, `login_refused`, or `unknown` if no console was observing.");
 
 // `GET /history`: what the store has measured between two times.
 

@@ -204,7 +204,7 @@ export const issueSchema = z
     unconfirmed: z
       .literal(true)
       .optional()
-      .describe("The outage is not certain, because the missing nodes may be replicas."),
+      .describe("The outage is not certain, because the missing nodes refuse the login, or may be replicas."),
     isPaused: z
       .literal(true)
       .optional()

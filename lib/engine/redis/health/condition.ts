@@ -164,6 +164,12 @@ export function grantRefusal({ facts, denial }: Pick<Outlook, "facts" | "denial"
   return denial === null ? null : `no permission (${denial}): grant its user the key, +@scripting, +set and +get`;
 }
 
+/** See `MasterStatus.isLoginRefused`. */
+export function isLoginRefused({ locks, facts }: Outlook): boolean {
+  const { code } = locks.isOpen ? serverCause(facts.refusal ?? "") : locks.cause;
+  return ["login", "password_file", "sentinel_login"].includes(code);
+}
+
 /** Why a vote must not count because of the node's clock. */
 export function clockReason({
   clockDeviationMs,

@@ -58,14 +58,18 @@ function describeEarlierHolder(facts: LockFacts): string[] {
   ];
 }
 
+/** Whether the holder has renewed the lock after the restarts that removed its keys, and so does not restore them. */
+export function isRenewedSinceRestart(facts: LockFacts): boolean {
+  const nodes = listRestartedNodes(facts);
+  const renewedAt = Math.max(facts.hold.lastRenewedAt ?? -Infinity, facts.tracedRenewalAt ?? -Infinity);
+  return nodes.length > 0 && nodes.every(({ uptimeMs }) => facts.now - renewedAt < uptimeMs - SAME_START_MS);
+}
+
 /** The advice for a holder that has lost a key in a restart. */
 export function adviseAfterRestart(facts: LockFacts): Plan {
-  const nodes = listRestartedNodes(facts);
-  const names = joinWithAnd(nodes.map(nameServer));
-  const renewedAt = Math.max(facts.hold.lastRenewedAt ?? -Infinity, facts.tracedRenewalAt ?? -Infinity);
-  const isRenewedSince = nodes.every(({ uptimeMs }) => facts.now - renewedAt < uptimeMs - SAME_START_MS);
+  const names = joinWithAnd(listRestartedNodes(facts).map(nameServer));
   return investigate(
-    isRenewedSince
+    isRenewedSinceRestart(facts)
       ? `Its holder renews the lock, but does not restore its key on ${names}.`
       : `Its holder has not restored its key on ${names}, and many libraries never do.`,
     `Restart no other node yet. ${ASK_BEFORE_RESTART}`,

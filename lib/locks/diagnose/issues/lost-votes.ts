@@ -4,7 +4,7 @@
 
 import { ASK_BEFORE_RESTART, compareNames, countOf, type Issue, lockIdsOf, readableKey } from "@/lib/contract";
 import { isHeld, type LockFacts } from "../assess/facts";
-import { listRestartedNodes } from "../assess/node-losses";
+import { isRenewedSinceRestart, listRestartedNodes } from "../assess/node-losses";
 import type { LockRow } from "../rows/row";
 import { joinRows, type RowGroup } from "../rows/row-groups";
 import { NAMED_MAX, selectFirst } from "../rows/traits";
@@ -15,6 +15,7 @@ const SUMMARIZED_MAX = 3;
 export interface LostVotes {
   readonly nodes: string[];
   readonly spare: number;
+  readonly isRenewedSince: boolean;
 }
 
 export function findLostVotes(facts: LockFacts): LostVotes | null {
@@ -26,7 +27,8 @@ export function findLostVotes(facts: LockFacts): LostVotes | null {
   // The console may not have seen the key go.
   const nodes = [...departed, ...listRestartedNodes(facts).map(({ node }) => node)];
   if (nodes.length === 0) return null;
-  return { nodes: [...new Set(nodes)].sort(), spare: Math.max(0, facts.verdict.votes - hold.quorum) };
+  const spare = Math.max(0, facts.verdict.votes - hold.quorum);
+  return { nodes: [...new Set(nodes)].sort(), spare, isRenewedSince: isRenewedSinceRestart(facts) };
 }
 
 /**
@@ -65,6 +67,6 @@ export function describeLostVotes(
     withoutSpare: spare === 0 ? weakest : 0,
     summary: `${countOf(found.length, "lock")} lost a vote (${names.join(", ")}${more}); ${outlook}`,
     nextStep: `Before you restart another node without its data, wait until ${found.length === 1 ? "this lock is" : "these locks are"} released or on all nodes again. Many libraries do not restore a missing key when they renew. ${ASK_BEFORE_RESTART}`,
-    items: named.slice(0, itemsMax).map((lock) => ({ ...lockIdsOf(lock.resource), ...lock })),
+    items: named.slice(0, itemsMax).map(({ isRenewedSince: _, ...lock }) => ({ ...lockIdsOf(lock.resource), ...lock })),
   };
 }

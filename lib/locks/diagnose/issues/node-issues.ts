@@ -2,14 +2,15 @@ import {
   assessAvailability,
   type Cluster,
   type ClusterNode,
+  describeOutageDoubt,
   describeShardOutage,
-  describeUnknownRoles,
   findGuardWait,
   type Issue,
   NODE_TROUBLES,
   servesApplications,
 } from "@/lib/contract";
 
+const LOGIN_FAULT = "The console cannot log in.";
 type Trouble = NonNullable<Issue["trouble"]>;
 
 export interface NodeIssue
@@ -68,7 +69,7 @@ export function listNodeIssues(cluster: Cluster): readonly NodeIssue[] {
     const isOutage = members.some(blocksQuorum);
     const down = members.filter((node) => troubleOf(node) === "down");
     const barred = members.filter((node) => troubleOf(node) === "quarantined");
-    const [fault, otherFault] = new Set(members.map(({ faults }) => faults[0]));
+    const [fault, otherFault] = new Set(members.map((node) => (node.isLoginRefused ? LOGIN_FAULT : node.faults[0])));
     const lacksNode = members.some((node) => !servesApplications(node, cluster));
     return {
       key,
@@ -77,11 +78,11 @@ export function listNodeIssues(cluster: Cluster): readonly NodeIssue[] {
       nodes: members.map(({ id }) => id),
       trouble: troubles[0]?.trouble ?? null,
       troubles: troubles.length > 1 ? troubles : undefined,
-      unconfirmed: isOutage && describeUnknownRoles(cluster) !== undefined ? true : undefined,
+      unconfirmed: isOutage && describeOutageDoubt(cluster) !== undefined ? true : undefined,
       isPaused: (down.length > 0 && down.every(({ process }) => process?.state === "paused")) || undefined,
       isEmptied: (barred.length > 0 && barred.every(({ condition }) => condition !== "quarantined")) || undefined,
-      fault: key === "nodes faulty" && otherFault === undefined ? fault : undefined,
-      shardOutage: members.length === 1 ? describeShardOutage(members[0]) : undefined,
+      fault: (key === "nodes faulty" || fault === LOGIN_FAULT) && otherFault === undefined ? fault : undefined,
+      shardOutage: members.length === 1 && fault !== LOGIN_FAULT ? describeShardOutage(members[0]) : undefined,
     };
   });
 }
@@ -109,6 +110,7 @@ export function listServerIssues({ nodes }: Cluster): readonly NodeIssue[] {
  */
 function findTrouble(node: ClusterNode, isAwaited: boolean): Trouble | null {
   const { state, condition, voting, process, faults, openToOthers, isCopy } = node;
+  if (node.isLoginRefused) return "not_voting";
   if (state === "down" || (process !== null && process.state !== "running")) return "down";
   if (state === "loading") return "loading";
   if (condition === "quarantined" || condition === "drained") return condition;

@@ -1,4 +1,4 @@
-import type { ServerGroup } from "@/lib/contract";
+import type { ServerEvent, ServerGroup } from "@/lib/contract";
 import { type GroupReading, isRelated, type Master, type ServerReading } from "@/lib/masters";
 import { readTopology } from "../../observe/topology";
 import { assessServers, type Moment } from "./assess-servers";
@@ -14,6 +14,8 @@ type ReadGroup = Omit<AssessedGroup, "group">;
 
 /** Assesses the servers behind all nodes from their latest readings, and remembers since when each finding has lasted. */
 export class NodeServers {
+  /** The stored failovers from before this process, newest first. */
+  pastFailovers: readonly ServerEvent[] = [];
   readonly #masters: readonly Master[];
   readonly #readMoment: () => Moment;
   #assessed: readonly AssessedGroup[] = [];
@@ -33,7 +35,9 @@ export class NodeServers {
       const before = this.#assessed.find(
         (each) => each.master === master && each.reading.primary.address === reading.primary.address,
       );
-      return { master, reading, group: assessServers(reading, moment, before?.group) };
+      const group = assessServers(reading, moment, before?.group);
+      if (group.hasFormerId) group.failover ??= this.#findRecorded(master.id, reading);
+      return { master, reading, group };
     });
     return this.#assessed;
   }
@@ -47,6 +51,15 @@ export class NodeServers {
   findTwoPrimaries(node: string): number | undefined {
     const findings = this.#assessed.flatMap(({ master, group }) => (master.id === node ? group.findings : []));
     return findings.find(({ kind }) => kind === "two_primaries")?.since;
+  }
+
+  /** The last stored failover to this primary. An event has no addresses if the node's own address hides them. */
+  #findRecorded(node: string, { primary, shard }: GroupReading): ServerGroup["failover"] {
+    for (const { nodes, at, primaries } of this.pastFailovers) {
+      const change = primaries?.find(({ to }) => to === primary.address);
+      if (nodes.includes(node) && (change || !(primaries || shard)))
+        return { at, from: change?.from, isRecorded: true };
+    }
   }
 }
 

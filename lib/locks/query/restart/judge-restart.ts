@@ -17,6 +17,9 @@ import {
 import { RECENT_LOSS_MS } from "@/lib/engine/core";
 import type { RestartScope } from "./dependence";
 
+const UNRESTORED =
+  "Waiting will not help while a holder renews its lock without restoring its lost key: make it release the lock.";
+
 export interface RestartFacts extends Pick<RestartCheck, "lockCount" | "locks"> {
   readonly cluster: Cluster;
   readonly node: ClusterNode;
@@ -27,6 +30,8 @@ export interface RestartFacts extends Pick<RestartCheck, "lockCount" | "locks"> 
   readonly outOfScope: readonly string[];
   /** The locks on this server alone that ended or changed hands between the two readings. */
   readonly briefCount: number;
+  /** A dependent lock still lacks the key that a restart removed, although it was renewed since. */
+  readonly isUnrestored: boolean;
 }
 
 export function divideNodes(cluster: Cluster, node: ClusterNode): RestartScope {
@@ -47,6 +52,7 @@ export function judgeRestart(facts: RestartFacts): RestartCheck {
   const obstacles = [
     ...listQuorumObstacles(cluster, node),
     ...replicas.flatMap(({ obstacle }) => obstacle ?? []),
+    ...(facts.isUnrestored ? [UNRESTORED] : []),
     ...(lockCount === 0 ? [] : [describeLocks(name, lockCount)]),
   ];
   const doubts = [

@@ -63,7 +63,7 @@ interface Suspect {
   readonly needed: NeededKey;
 }
 
-type Dependents = Pick<RestartFacts, "lockCount" | "locks" | "briefCount">;
+type Dependents = Pick<RestartFacts, "lockCount" | "locks" | "briefCount" | "isUnrestored">;
 
 /** Takes the readings for `judgeRestart`. A `yes` rests only on what was read after the check began. */
 export class RestartChecker {
@@ -125,7 +125,8 @@ export class RestartChecker {
     return this.#setup.mirror.watches.flatMap((watch) => {
       const { node, state, reason, mode, discovery } = watch.scan;
       const isRestarted = restarted.includes(node);
-      if (!isRestarted && !others.includes(node)) return [];
+      // Another node that is silent leaves no doubt, since `findNeededKey` counts none of its keys.
+      if (!isRestarted && (!others.includes(node) || watch.column.isSilent)) return [];
       if (watch.column.isSilent) return `${node} was not read${reason === null ? "" : `: ${reason}`}.`;
       if (!isRestarted) return (watch.followedUntil ?? -1) >= since ? [] : `${node} was not read in time.`;
       if (state !== "complete") return `Not all keys of ${node} were read${reason === null ? "" : `: ${reason}`}.`;
@@ -152,6 +153,7 @@ export class RestartChecker {
     const locks: DependentLock[] = [];
     let lockCount = 0;
     let briefCount = 0;
+    let isUnrestored = false;
     for (let size = LISTED_MAX; suspects.length > 0 && lockCount < LISTED_MAX; size = READ_KEYS_MAX) {
       const batch = suspects.splice(0, size);
       const read = await mirror.readNow(batch.map(({ row }) => row.resource));
@@ -166,13 +168,14 @@ export class RestartChecker {
           briefCount += Number(wasAlone && (row?.votes ?? 0) <= 1);
         } else if (isUnread || mayBeHeld(row, needed.key, scope.quorum)) {
           lockCount += 1;
+          isUnrestored ||= row.lostVotes?.isRenewedSince === true;
           if (maySeeLock(reader, row)) locks.push(describeDependent({ row, needed }, context.now));
         }
       }
     }
     const measureMs = ({ remainingMs }: DependentLock): number => remainingMs ?? Number.MAX_SAFE_INTEGER;
     locks.sort((a, b) => measureMs(b) - measureMs(a));
-    return { lockCount: lockCount + suspects.length, locks: locks.slice(0, LISTED_MAX), briefCount };
+    return { lockCount: lockCount + suspects.length, locks: locks.slice(0, LISTED_MAX), briefCount, isUnrestored };
   }
 
   /** It goes through the mirror and not the list, which lacks the locks that still wait for their assessment. */
