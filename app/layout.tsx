@@ -3,7 +3,7 @@ import { headers } from "next/headers";
 import type { ReactNode } from "react";
 import { Providers } from "@/components/layout/providers";
 import { Shell } from "@/components/layout/shell";
-import { clustersOfPages, getCliProgram, mayConnect } from "@/lib/server";
+import { clustersOfPages, getCliProgram, mayConnect, personOfPage } from "@/lib/server";
 // Bundled fonts with tabular digits, so that countdowns do not change the width of a row.
 import "@fontsource-variable/inter/wght.css";
 import "@fontsource-variable/jetbrains-mono/wght.css";
@@ -30,7 +30,7 @@ export default async function RootLayout({ children }: { readonly children: Reac
           clusters={await clustersOfPages()}
           mayConnect={await mayConnect()}
         >
-          <Shell>{children}</Shell>
+          <Shell user={await personOfPage()}>{children}</Shell>
         </Providers>
       </body>
     </html>

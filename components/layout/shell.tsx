@@ -1,4 +1,5 @@
 import { type ReactNode, Suspense } from "react";
+import type { Person } from "@/lib/contract";
 import { Notifier } from "../alerts/notifier";
 import { OfCluster } from "../clusters/clusters-context";
 import { HeldTray } from "../locks/acquire/held-tray";
@@ -15,7 +16,7 @@ import { SoftLinks } from "./soft-links";
 import { ZoneInUrl } from "./zone-in-url";
 
 /** Frame of every page. Next requires a `Suspense` around components that read the URL. */
-export function Shell({ children }: { readonly children: ReactNode }) {
+export function Shell({ user, children }: { readonly user: Person | null; readonly children: ReactNode }) {
   return (
     <div className="shell flex min-h-dvh flex-col bg-bg">
       <a href="#main" className="skip-link rounded-lg bg-accent px-3 py-2 font-semibold text-accent-ink">
@@ -35,7 +36,7 @@ export function Shell({ children }: { readonly children: ReactNode }) {
         <Suspense fallback={<LoadingState what="page" />}>{children}</Suspense>
       </main>
       <ExceptLogin>
-        <SessionDialog />
+        {user !== null && <SessionDialog user={user} />}
         <OfCluster>
           <div className="tray contents">
             <HeldTray />

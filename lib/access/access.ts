@@ -2,13 +2,12 @@ import { isDeepStrictEqual } from "node:util";
 import {
   AppError,
   type Credentials,
-  formatDuration,
   type LoginWays,
   type PasswordCredentials,
   type Person,
   type Rights,
 } from "@/lib/contract";
-import { Attempts } from "./attempts";
+import { Attempts, tooMany } from "./attempts";
 import { cookieIn, SESSION_COOKIE } from "./cookie";
 import { type Begun, digestOf, type LoginOptions, LoginSessions } from "./login-sessions";
 import { type Fetch, type Identity, Provider, type ProviderSettings } from "./oidc";
@@ -52,7 +51,7 @@ const EVERYBODY: Person = { name: null, role: "admin", patterns: null, clusters:
 /** Finds out who sends a request. */
 export class Access {
   readonly #options: AccessOptions;
-  readonly #attempts = new Attempts();
+  readonly #attempts = new Attempts(() => this.#options.now());
   readonly #sessions: LoginSessions;
   /** Checks the login of each open stream. */
   readonly #followers = new Set<() => Promise<void>>();
@@ -141,11 +140,9 @@ export class Access {
     this.#refresh();
     // No user has an empty name.
     const name = "name" in credentials ? credentials.name : "";
-    const waitMs = this.#attempts.begin(name, address, this.#options.now());
-    if (waitMs > 0) throw tooMany(waitMs);
-    const { person, basis } =
-      "token" in credentials ? this.#ownerOf(credentials.token) : await this.#userWith(credentials);
-    this.#attempts.succeed(name, address);
+    const { person, basis } = await this.#attempts.run(name, address, async () =>
+      "token" in credentials ? this.#ownerOf(credentials.token) : this.#userWith(credentials),
+    );
     return { person, ...(await this.#sessions.begin(person, basis)) };
   }
 
@@ -229,13 +226,6 @@ function entryOfToken(token: string, tokens: AccessSettings["tokens"]) {
 
 function personOf({ name, role, patterns, clusters }: Grant): Person {
   return { name, role, patterns, clusters };
-}
-
-function tooMany(waitMs: number): AppError {
-  const seconds = Math.ceil(waitMs / 1000);
-  return new AppError("too_many_requests", `Too many login attempts. Try again in ${formatDuration(seconds * 1000)}.`, {
-    details: { retryAfterS: seconds },
-  });
 }
 
 /** What the sessions of single sign-on depend on. */

@@ -1,4 +1,4 @@
-import { setBounded } from "@/lib/contract";
+import { AppError, formatDuration, setBounded } from "@/lib/contract";
 
 const WINDOW_MS = 60_000;
 /** Wrong passwords for one name from one address within the window, and for all names from it. */
@@ -9,7 +9,7 @@ const KEPT_MAX = 10_000;
 
 interface Count {
   readonly since: number;
-  readonly attempts: number;
+  readonly failures: number;
 }
 
 /**
@@ -17,37 +17,60 @@ interface Count {
  */
 export class Attempts {
   readonly #counts = new Map<string, Count>();
+  /** The keys of each attempt that is being checked. */
+  readonly #underWay = new Set<readonly string[]>();
+  readonly #now: () => number;
+  #nextEnd = Promise.withResolvers<void>();
 
-  /** Counts one attempt. @param now milliseconds @returns how long to wait instead, milliseconds; 0 = it may be made */
-  begin(name: string, address: string, now: number): number {
-    const keys = [
-      [JSON.stringify([name, address]), NAME_MAX],
-      [address, ADDRESS_MAX],
-    ] as const;
-    const waits = keys.map(([key, max]) => {
-      const { since, attempts } = this.#current(key, now);
-      return attempts < max ? 0 : since + WINDOW_MS - now;
-    });
-    const waitMs = Math.max(...waits);
-    if (waitMs === 0) for (const [key] of keys) this.#add(key, now);
-    return waitMs;
+  constructor(now: () => number) {
+    this.#now = now;
   }
 
-  /** The password was right. */
-  succeed(name: string, address: string): void {
-    this.#counts.delete(JSON.stringify([name, address]));
-    // Only failures count against an address: a whole office may log in from one.
-    const count = this.#counts.get(address);
-    if (count !== undefined) this.#counts.set(address, { ...count, attempts: Math.max(0, count.attempts - 1) });
+  /**
+   * Makes one attempt. It waits while those under way could still reach a limit.
+   *
+   * @param check rejects wrong credentials
+   * @throws AppError too_many_requests
+   */
+  async run<Result>(name: string, address: string, check: () => Promise<Result>): Promise<Result> {
+    const nameKey = JSON.stringify([name, address]);
+    while (!this.#hasRoom(nameKey, NAME_MAX) || !this.#hasRoom(address, ADDRESS_MAX)) await this.#nextEnd.promise;
+    const keys = [nameKey, address];
+    this.#underWay.add(keys);
+    try {
+      const result = await check();
+      this.#counts.delete(nameKey);
+      return result;
+    } catch (error) {
+      for (const key of keys) {
+        const { since, failures } = this.#current(key);
+        setBounded(this.#counts, key, { since, failures: failures + 1 }, KEPT_MAX);
+      }
+      throw error;
+    } finally {
+      this.#underWay.delete(keys);
+      this.#nextEnd.resolve();
+      this.#nextEnd = Promise.withResolvers();
+    }
   }
 
-  #current(key: string, now: number): Count {
+  /** @throws AppError too_many_requests if the failures alone have reached `max` */
+  #hasRoom(key: string, max: number): boolean {
+    const { since, failures } = this.#current(key);
+    if (failures >= max) throw tooMany(since + WINDOW_MS - this.#now());
+    return failures + [...this.#underWay].filter((keys) => keys.includes(key)).length < max;
+  }
+
+  #current(key: string): Count {
     const count = this.#counts.get(key);
-    return count === undefined || now - count.since >= WINDOW_MS ? { since: now, attempts: 0 } : count;
+    const now = this.#now();
+    return count === undefined || now - count.since >= WINDOW_MS ? { since: now, failures: 0 } : count;
   }
+}
 
-  #add(key: string, now: number): void {
-    const { since, attempts } = this.#current(key, now);
-    setBounded(this.#counts, key, { since, attempts: attempts + 1 }, KEPT_MAX);
-  }
+export function tooMany(waitMs: number): AppError {
+  const seconds = Math.ceil(waitMs / 1000);
+  return new AppError("too_many_requests", `Too many login attempts. Try again in ${formatDuration(seconds * 1000)}.`, {
+    details: { retryAfterS: seconds },
+  });
 }

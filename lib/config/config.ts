@@ -1,9 +1,10 @@
 // Builds the configuration from the table: defaults and rules that involve several settings.
 
 import type { ProviderSettings } from "@/lib/access";
+import { isLoopback } from "@/lib/contract";
 import { readTextFile } from "@/lib/engine/node-url";
 import { listRoleWarnings } from "./access";
-import { consoleUrl, isLoopback } from "./address";
+import { consoleUrl } from "./address";
 import { readCluster, readClusters } from "./clusters";
 import { unknownNames } from "./names";
 import { displayTable, type ReadContext, readTable, type Values, type Variables } from "./setting";
@@ -35,9 +36,10 @@ export function readEnvironment(env: Variables, { isTerminal = false, readFile =
   const clusters = values.clusters === null ? null : readClusters(values.clusters, env, context);
 
   const hasLogin = given.has("users") || given.has("tokens") || provider !== null;
-  const needsAdmin = !isLoopback(values.host) && !hasLogin && !values.allowInsecure;
+  const exposure = findExposure(values);
+  const needsAdmin = exposure !== null && !hasLogin && !values.allowInsecure;
   // Consoles that share PostgreSQL have their own data folders, so each would have another password.
-  if (needsAdmin && values.databaseUrl !== null) context.errors.push(explainMissingLogin(values.host));
+  if (needsAdmin && values.databaseUrl !== null) context.errors.push(explainMissingLogin(exposure));
   const effective = {
     ...values,
     publicUrl: values.publicUrl ?? consoleUrl(values) + values.basePath,
@@ -57,6 +59,8 @@ export function readEnvironment(env: Variables, { isTerminal = false, readFile =
       provider,
       /** Every request needs a login or a token, even while the lists of both are empty. */
       hasLogin,
+      /** The setting that lets other machines reach the console, and its host: "HOST is 0.0.0.0". */
+      exposure,
       /** No login is configured, so the console requires that of an admin whom it creates. Direct commands need none. */
       ...(needsAdmin && { hasGeneratedAdmin: true }),
       isPublicUrlSet: given.has("publicUrl"),
@@ -80,10 +84,18 @@ export function readEnvironment(env: Variables, { isTerminal = false, readFile =
   };
 }
 
-export function explainMissingLogin(host: string): string {
+function findExposure({ host, publicUrl, allowedHosts }: Values<typeof CONSOLE_SETTINGS>): string | null {
+  if (!isLoopback(host)) return `HOST is ${host}`;
+  if (publicUrl !== null && !isLoopback(new URL(publicUrl).hostname)) return `REDLOCK_PUBLIC_URL is ${publicUrl}`;
+  const name = allowedHosts.find((each) => !isLoopback(each));
+  return name === undefined ? null : `REDLOCK_ALLOWED_HOSTS has ${name}`;
+}
+
+/** @param exposure how other machines can reach the console */
+export function explainMissingLogin(exposure: string | null): string {
   return (
-    `HOST is ${host}, which other machines can reach, and no login is configured: set REDLOCK_USERS, REDLOCK_TOKENS or REDLOCK_OIDC_ISSUER, or ` +
-    "REDLOCK_ALLOW_INSECURE=1 if everybody who reaches it may release locks, or leave HOST at 127.0.0.1."
+    `${exposure}, so other machines can reach this console, and no login is configured. Set REDLOCK_USERS, REDLOCK_TOKENS or REDLOCK_OIDC_ISSUER, or ` +
+    "REDLOCK_ALLOW_INSECURE=1 if everybody who reaches it may release locks."
   );
 }
 

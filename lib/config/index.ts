@@ -1,5 +1,5 @@
 export { listUnknownClusters } from "./access";
-export { consoleUrl, isLoopback } from "./address";
+export { consoleUrl } from "./address";
 export { ONLY_CLUSTER } from "./clusters";
 export { type Config, explainMissingLogin, readEnvironment } from "./config";
 export { describeConnection, hideLogin, listDatabases, readConnectionForm, withDatabase } from "./connection-form";

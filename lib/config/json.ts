@@ -3,7 +3,7 @@
 import * as z from "zod";
 import { describeFileError } from "@/lib/engine/node-url";
 import { describeSyntaxError, findDuplicateKeys, findEntryLine } from "./json-position";
-import type { ListSchema, ReadContext } from "./setting";
+import { isMissingFile, type ListSchema, type ReadContext } from "./setting";
 
 interface ListOptions {
   readonly entriesMax: number;
@@ -106,8 +106,11 @@ export function readJson(
     if (content.trim() === "") empty?.add(variable);
     return parseJson(content, text.includes("://") ? undefined : text, warn);
   } catch (error) {
+    const isLikePath = !/:\/\/|["{]/.test(text) && /^[./~]|\.json$/i.test(text);
+    // Other text in a NAME_FILE is damaged JSON.
+    if (isMissingFile(error) && (isLikePath || file === undefined)) empty?.add(variable);
     // Text that does not look like a path may be the secret itself, and the error of reading it would repeat it.
-    if (isSecret && (/:\/\/|["{]/.test(text) || !/^[./~]|\.json$/i.test(text)))
+    if (isSecret && !isLikePath)
       return {
         problem: `${file ? `the content of ${file.path} ` : ""}must be JSON, or the path of a readable JSON file.`,
       };

@@ -16,7 +16,7 @@ export interface ReadContext {
   readonly warnings: string[];
   /** Variables that failed as a whole rather than in single entries. */
   readonly unreadable: Set<string>;
-  /** Variables that failed because their file is empty. */
+  /** Variables that failed because their file is empty or missing. */
   readonly empty?: Set<string>;
   /** The files of `NAME_FILE` by `NAME`, for the positions in errors. */
   readonly files?: Map<string, SettingFile>;
@@ -125,10 +125,15 @@ export function readText({ variable, secret, shared }: Setting, env: Variables, 
     // Otherwise a secret that is still empty would silently start the embedded cluster.
     return unquote(fileVariable, content) ?? fail(`${fileVariable} points to ${path}, which is empty.`);
   } catch (error) {
+    if (isMissingFile(error)) context.empty?.add(variable);
     if (mayHoldPassword(path))
       return fail(`${fileVariable} takes the path of a file. For the value itself, set ${variable}.`);
     return fail(`${fileVariable} points to ${path}, which cannot be read (${describeFileError(error)}).`);
   }
+}
+
+export function isMissingFile(error: unknown): boolean {
+  return (error as NodeJS.ErrnoException).code === "ENOENT";
 }
 
 export interface DisplayedSetting {

@@ -100,7 +100,7 @@ export const CONSOLE_SETTINGS = {
   }),
   lab: setting("REDLOCK_LAB", schema.boolean, true, { help: "enable the Quorum Lab; --no-lab disables it" }),
   allowInsecure: setting("REDLOCK_ALLOW_INSECURE", schema.boolean, false, {
-    help: "allow listening on a non-loopback address without a login",
+    help: "allow access from other machines or through a proxy without a login",
   }),
   users: setting("REDLOCK_USERS", users, [], {
     value: "JSON|FILE",

@@ -3,6 +3,7 @@
 
 export { globMatcher, suggestsData } from "@/lib/masters/layouts";
 export * from "./helpers/duration";
+export * from "./helpers/loopback";
 export * from "./helpers/maps";
 export * from "./helpers/moment";
 export * from "./helpers/serial-queue";

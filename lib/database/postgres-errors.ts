@@ -35,14 +35,17 @@ const FIXES: readonly (readonly [RegExp, string])[] = [
   [/^08P01 .*(not allowed|login rejected)/, "Allow this user and database in PgBouncer's configuration"],
   [
     /^(\w*SELF_SIGNED_CERT|UNABLE_TO_VERIFY_LEAF|UNABLE_TO_GET_ISSUER|CERT_SIGNATURE_FAILURE)|verify-ca requires/,
-    "For a private CA, add sslrootcert=/path/to/ca.pem to the URL",
+    "For a private CA, add sslrootcert=/path/to/ca.pem to the URL, or set sslmode=disable on a trusted network",
   ],
   [
     /^ERR_TLS_CERT_ALTNAME_INVALID/,
     "Use a host name from the server's certificate in the URL or, to verify only a private CA, set sslrootcert and sslmode=verify-ca&uselibpqcompat=true",
   ],
   [/^CERT_(HAS_EXPIRED|NOT_YET_VALID)/, "Renew the server's certificate, or correct this machine's clock"],
-  [/^unknown .*does not support SSL/, "Enable TLS on the server, or set sslmode=disable on a trusted network"],
+  [
+    /^unknown .*does not support SSL/,
+    "Enable TLS on the server, with sslrootcert in the URL for a private CA, or set sslmode=disable on a trusted network",
+  ],
   [
     /^(ENOENT|EACCES) .*, open |^EISDIR|^ERR_OSSL/,
     "Check that sslrootcert, sslcert and sslkey name readable PEM files",

@@ -3,6 +3,7 @@
 import { existsSync } from "node:fs";
 import type { PostgresPool, PostgresPoolClient } from "kysely";
 import type { CustomTypesConfig, PoolClient, QueryResult } from "pg";
+import { isLoopback } from "@/lib/contract";
 
 const CONNECTIONS_MAX = 5;
 const CONNECT_TIMEOUT_MS = 5000;
@@ -27,6 +28,8 @@ export async function createPool(url: string, timeouts: Timeouts): Promise<Postg
   };
   const pool = new pg.Pool({
     connectionString: resolveSslMode(url),
+    // TLS parameters in the URL override this.
+    ssl: needsTls(url) || undefined,
     max: CONNECTIONS_MAX,
     connectionTimeoutMillis: CONNECT_TIMEOUT_MS,
     query_timeout: timeouts.statementMs,
@@ -75,6 +78,16 @@ export async function createPool(url: string, timeouts: Timeouts): Promise<Postg
     end: () => pool.end(),
     options: pool.options,
   };
+}
+
+/** Whether the server is on another host, and PGSSLMODE does not ask for less than verified TLS. */
+function needsTls(url: string): boolean {
+  // biome-ignore lint/style/noProcessEnv: variables that pg reads too
+  const { PGHOST, PGSSLMODE } = process.env;
+  const { hostname, searchParams } = new URL(url);
+  const host = searchParams.getAll("host").at(-1) || hostname || PGHOST || "localhost";
+  const isSocket = /^(\/|%2f)/i.test(host);
+  return !isSocket && !isLoopback(host) && PGSSLMODE !== "disable" && PGSSLMODE !== "no-verify";
 }
 
 /** Translates the TLS parameters of libpq for pg, which uses the last of repeated parameters. */

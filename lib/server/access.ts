@@ -8,7 +8,7 @@ import { createOutboundFetch } from "./outbound-fetch";
 import type { OpenRecord } from "./record";
 import { log } from "./telemetry/log";
 
-/** A file is empty for a moment while it is rewritten. After this many milliseconds, it is meant to allow nobody. */
+/** A file is empty or missing for a moment while it is rewritten. After this many milliseconds, it is meant to allow nobody. */
 const EMPTY_FILE_MS = 5000;
 
 type Source = NonNullable<Config["unreadable"]>[number];

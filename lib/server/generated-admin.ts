@@ -21,10 +21,10 @@ const PASSWORD_LENGTH = (PASSWORD_BYTES * 4) / 3;
  *
  * @throws BootError
  */
-export async function loadGeneratedAdmin({ dataDir, host }: Config): Promise<User> {
+export async function loadGeneratedAdmin({ dataDir, exposure }: Config): Promise<User> {
   const path = resolve(/* turbopackIgnore: true */ dataDir, "admin-password");
   const password = await readOrCreatePassword(dataDir, path).catch((error) => {
-    throw new BootError(`${explainMissingLogin(host)} An admin's password cannot be kept: ${messageOf(error)}`);
+    throw new BootError(`${explainMissingLogin(exposure)} An admin's password cannot be kept: ${messageOf(error)}`);
   });
   if (password.length < PASSWORD_LENGTH)
     throw new BootError(`${path} has no complete password. Delete the file, and the next start creates a new one.`);

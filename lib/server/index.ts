@@ -9,7 +9,7 @@ export { BootError, type Config, clusterConfigsOf } from "./env";
 export { api, apiOf, notFound, onlyGet, openApi, type RouteHandler, routeOf } from "./http/api";
 export { firstList } from "./http/first-list";
 export { behindLogin, liveness, metrics, readiness } from "./http/health";
-export { clustersOfPages, loginPage, mayConnect, type PageProps, pageApi, titled } from "./http/page";
+export { clustersOfPages, loginPage, mayConnect, type PageProps, pageApi, personOfPage, titled } from "./http/page";
 export { singleSignOn } from "./http/single-sign-on";
 export { getCluster, getConsole } from "./instance";
 export { createOutboundFetch } from "./outbound-fetch";

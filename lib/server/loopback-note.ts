@@ -1,4 +1,5 @@
-import { isInImage, isLoopback } from "@/lib/config";
+import { isInImage } from "@/lib/config";
+import { isLoopback } from "@/lib/contract";
 import type { MasterStatus } from "@/lib/engine/redis";
 
 /**

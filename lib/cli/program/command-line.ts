@@ -4,7 +4,6 @@ import { join } from "node:path";
 import {
   type Config,
   FLAGS,
-  isLoopback,
   listOverriddenTargets,
   readSavedConnections,
   readSettings,
@@ -75,7 +74,6 @@ async function dispatch(args: readonly string[], host: Host): Promise<number> {
       if (host.installed && readSettings().config.logFormat === "json") logConsoleOutput();
       const config = checkSettings();
       if (config === null) return EXIT.startFailed;
-      warnOfOpenAccess(config);
       return serve(config, host);
     }
     case "command": {
@@ -145,16 +143,6 @@ function checkSettings(): Config | null {
 
 function warn(warning: string): void {
   console.warn(`Warning: ${plain(warning)}`);
-}
-
-function warnOfOpenAccess({ hasLogin, hasGeneratedAdmin, isPublicUrlSet, publicUrl, allowedHosts }: Config): void {
-  const names = [...(isPublicUrlSet ? [new URL(publicUrl).hostname] : []), ...allowedHosts];
-  const external = names.find((name) => !isLoopback(name));
-  if (hasLogin || hasGeneratedAdmin || external === undefined) return;
-  warn(
-    `This console has no login, so a proxy in front of ${external} is its only protection, and the audit log names nobody. ` +
-      "Anyone who reaches it, or only /api/v1, can force-expire locks. To set up a login, see docs/access.md.",
-  );
 }
 
 function warnOfIgnoredFlags(settings: CommandRequest["settings"], url: string): void {

@@ -7,7 +7,6 @@ import {
   CONNECTIONS_FILE,
   describeConnection,
   hideLogin,
-  isLoopback,
   listDatabases,
   listHosts,
   readConnectionForm,
@@ -24,6 +23,7 @@ import {
   type ConnectionBody,
   type ConnectionTest,
   type DatabaseOffer,
+  isLoopback,
   messageOf,
   type Person,
   refusedField,
@@ -74,8 +74,7 @@ export class Connections implements ConnectionServices {
     if (config.readOnly) return "This console is read-only.";
     if (role !== "admin" || patterns !== null || clusters !== null)
       return "Connections need an admin who is not limited to some locks or clusters.";
-    const isLocal = isLoopback(config.host) && !config.isPublicUrlSet && config.allowedHosts.length === 0;
-    return config.hasLogin || config.hasGeneratedAdmin || isLocal
+    return config.hasLogin || config.hasGeneratedAdmin || config.exposure === null
       ? null
       : "Other machines can reach this console, so connections need a login.";
   }

@@ -16,7 +16,7 @@ services:
     environment:
       REDLOCK_NODES: >-
         redis://valkey-a:6379#a redis://valkey-b:6379#b redis://valkey-c:6379#c redis://valkey-d:6379#d redis://valkey-e:6379#e
-      REDLOCK_DATABASE_URL: postgres://console:console@postgres:5432/console
+      REDLOCK_DATABASE_URL: postgres://console:console@postgres:5432/console?sslmode=disable
       # Compose takes it from the shell. With PostgreSQL, the console does not start without a login.
       REDLOCK_USERS:
       REDLOCK_METRICS_OPEN: "1"

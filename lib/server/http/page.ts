@@ -63,7 +63,7 @@ export async function loginPage(): Promise<LoginWays> {
   return access.ways;
 }
 
-async function personOfPage(): Promise<Person | null> {
+export async function personOfPage(): Promise<Person | null> {
   const { access } = await getConsole();
   return access.authenticate(await headers());
 }

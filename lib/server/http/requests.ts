@@ -3,7 +3,8 @@
 import { randomUUID } from "node:crypto";
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { isIP } from "node:net";
-import { isLoopback } from "@/lib/config";
+import { type Config, explainMissingLogin } from "@/lib/config";
+import { isLoopback } from "@/lib/contract";
 import { getConsoleHandle } from "./console-handle";
 
 const REQUEST_ID_HEADER = "x-request-id";
@@ -15,6 +16,7 @@ const METHODS = ["GET", "HEAD", "POST", "PUT", "PATCH", "DELETE", "OPTIONS"];
 const RETRY_AFTER_S = 5;
 /** These only report that the console is running, so a probe may use any host name. */
 const PROBES = /^\/(healthz|readyz)(\?|$)/;
+const FORWARDING_HEADER = /^(forwarded$|x-forwarded-|x-real-ip$)/;
 /** Everything that is no page of the console, or can be seen without a login. */
 const NO_PAGE = /^\/(_|(api|login|healthz|readyz|metrics|icon\.svg)([/?]|$))/;
 
@@ -100,8 +102,22 @@ export function refuseForeignName(
   if (isOurs || !isChecked || PROBES.test(request.url ?? "/")) return false;
   const message =
     `This console does not accept the host name ${name}: ` +
-    `use http://127.0.0.1:${request.socket.localPort}, or add your reverse proxy's host name to REDLOCK_ALLOWED_HOSTS. Add only a name of your own, and set up a login first: without one, everybody who reaches it can force-expire locks.`;
+    `use http://127.0.0.1:${request.socket.localPort}, or add your reverse proxy's host name to REDLOCK_ALLOWED_HOSTS. Add only a name of your own.`;
   getConsoleHandle()?.logForeignHost(name, request.socket.remoteAddress ?? "unknown");
+  refuse(request, response, 403, { code: "cross_origin", message });
+  return true;
+}
+
+/**
+ * Refuses requests that came through a proxy while there is no login, since each sender would be an admin.
+ *
+ * @returns whether it was answered
+ */
+export function refuseForwarded(request: IncomingMessage, response: ServerResponse, config: Config): boolean {
+  if (config.hasLogin || config.hasGeneratedAdmin || config.allowInsecure) return false;
+  const header = Object.keys(request.headers).find((name) => FORWARDING_HEADER.test(name));
+  if (header === undefined || PROBES.test(request.url ?? "/")) return false;
+  const message = explainMissingLogin(`A proxy has added ${header} to this request`);
   refuse(request, response, 403, { code: "cross_origin", message });
   return true;
 }

@@ -17,6 +17,7 @@ import {
   mustLogIn,
   notePage,
   refuseForeignName,
+  refuseForwarded,
   refuseMalformed,
   refuseStopping,
   setRequestId,
@@ -94,7 +95,7 @@ async function startServer(settings: Config, { root, dev }: Host, command: Start
       setContentPolicy(request, response, { dev });
       request.url = removeBasePath(request.url ?? "/", basePath);
       // Once for the name in the address, which a foreign site cannot forge, and once for that which the proxy names.
-      if (refuseForeignName(request, response, settings)) return;
+      if (refuseForeignName(request, response, settings) || refuseForwarded(request, response, settings)) return;
       identifyClient(request, isTrusted, publicUrl);
       if (refuseForeignName(request, response, settings) || refuseMalformed(request, response)) return;
       const page = notePage(request);

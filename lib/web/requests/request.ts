@@ -4,7 +4,7 @@ import { withLinkedSignal } from "@/lib/engine/core";
 import { addressOf, nameMainCluster, withCluster } from "./address";
 import { ApiError, knownCode } from "./api-error";
 import { keys } from "./keys";
-import { noteSession } from "./session-end";
+import { isSessionOver } from "./session-end";
 
 /** Longer than any response takes: the server waits for a node at most as long as its timeout. */
 const TIMEOUT_MS = 10_000;
@@ -95,7 +95,7 @@ async function request(
     return { response, answer: await parse(response, timeout) };
   });
   // A refused login says nothing about the session of the page.
-  if (path !== keys.session) noteSession(response.status === 401);
+  if (path !== keys.session && response.status === 401) isSessionOver.set(true);
   if (response.ok && "data" in answer) return answer.data;
   if ("error" in answer) throw fromBody(answer as ErrorBody);
   throw unreadable(response.status);

@@ -1,15 +1,8 @@
 import { Store, useStore } from "../browser/store";
 
-// Whether the server refuses this page because its session is over. The page stays as it is until the person has logged in again, so that nothing typed
-// is lost.
-
-const isOver = new Store(() => false);
-
-/** Called with each answer of the API. */
-export function noteSession(isRefused: boolean): void {
-  if (isRefused !== isOver.get()) isOver.set(isRefused);
-}
+/** Set when the server refuses this page's session, until the page's user has logged in again. */
+export const isSessionOver = new Store(() => false);
 
 export function useIsSessionOver(): boolean {
-  return useStore(isOver, false);
+  return useStore(isSessionOver, false);
 }

@@ -1,10 +1,9 @@
-import useSWR, { mutate } from "swr";
+import useSWR from "swr";
 import { type Credentials, hasRole, type LoginWays, type Me, mayChange, ownPath, type Role } from "@/lib/contract";
 import { belowProxy } from "./address";
 import { ApiError } from "./api-error";
 import { keys } from "./keys";
 import { call } from "./request";
-import { noteSession } from "./session-end";
 
 /** @returns why it was refused; null when the session has begun @throws ApiError */
 export async function logIn(credentials: Credentials): Promise<string | null> {
@@ -14,9 +13,6 @@ export async function logIn(credentials: Credentials): Promise<string | null> {
     if (error instanceof ApiError && error.code === "unauthenticated") return error.message;
     throw error;
   }
-  noteSession(false);
-  // What the page could not read meanwhile, and what another person may not see.
-  void mutate(() => true);
   return null;
 }
 

@@ -408,8 +408,9 @@ test.each<[Record<string, string>, Partial<Person>, RegExp]>([
   [{}, { patterns: ["*"] }, /admin/],
   [{}, { clusters: ["main"] }, /admin/],
   [{ HOST: "0.0.0.0", REDLOCK_ALLOW_INSECURE: "1" }, {}, /login/],
-  [{ REDLOCK_PUBLIC_URL: "https://locks.example" }, {}, /login/],
-  [{ REDLOCK_ALLOWED_HOSTS: "locks.example" }, {}, /login/],
+  [{ REDLOCK_PUBLIC_URL: "https://locks.example", REDLOCK_ALLOW_INSECURE: "1" }, {}, /login/],
+  [{ REDLOCK_ALLOWED_HOSTS: "locks.example", REDLOCK_ALLOW_INSECURE: "1" }, {}, /login/],
+  [{ REDLOCK_ALLOWED_HOSTS: "locks.example" }, {}, /^allowed$/],
   [{ HOST: "0.0.0.0", REDLOCK_TOKENS: "[]" }, {}, /^allowed$/],
 ])("the form with %j for %j: %s", (env, limits, reason) => {
   const connections = new Connections(readEnvironment(env).config, [], async () => {});

@@ -91,3 +91,18 @@ test(
     expect(errors).toEqual([]);
   },
 );
+
+test("behind nginx, a console without a login answers only health checks", async () => {
+  const { servers, stop } = await startRedisServers(1);
+  cleanUps.push(stop);
+  const running = await startConsole({ REDLOCK_NODES: servers.map(({ url }) => url).join(), REDLOCK_BASE_PATH: PATH });
+  cleanUps.push(running.stop);
+  const nginx = await startNginx(manualConfiguration(running.url));
+  cleanUps.push(() => nginx.stop());
+  const readStatuses = (origin: string) =>
+    Promise.all(
+      ["/locks", "/api/v1/locks", "/healthz"].map(async (path) => (await fetch(origin + PATH + path)).status),
+    );
+  expect(await readStatuses(nginx.url)).toEqual([403, 403, 200]);
+  expect(await readStatuses(running.url)).toEqual([200, 200, 200]);
+});

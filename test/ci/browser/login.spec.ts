@@ -2,7 +2,7 @@ import { expect, type Page } from "@playwright/test";
 import { expectNoViolationsInBothThemes } from "../../support/browser/axe";
 import { test } from "../../support/browser/one-page";
 import { SOAK_ONLY } from "../../support/browser/soak-only";
-import { type RunningConsole, startConsole } from "../../support/console/console";
+import { type RunningConsole, redisCli, startConsole } from "../../support/console/console";
 import { quickHash } from "../../support/fakes/quick-hash";
 
 const PASSWORD = "correct horse";
@@ -86,6 +86,7 @@ test(
     await page.evaluate(() => fetch("/api/v1/session", { method: "DELETE" }));
     const again = page.getByRole("dialog", { name: "Session expired" });
     await expect(again).toBeVisible();
+    await expect(page.getByLabel("Lock names")).toBeHidden();
     await logIn(page, "the operator");
     await expect(again).toHaveCount(0);
     await expect(form.getByLabel("Lock names")).toHaveValue("typed:before");
@@ -93,3 +94,45 @@ test(
     await expect(form).toContainText(/Acquired|held/i);
   },
 );
+
+test("an ended session hides the data, and a viewer's login leaves nothing of the operator in any tab", async ({
+  page,
+}) => {
+  const sessionId = "k3v9q0d7m2x8c5b1n6z4t7r2ya";
+  const name = `PHPREDIS_SESSION:${sessionId}_LOCK`;
+  await enter(page, "/locks", "the operator");
+  const cluster = await page.evaluate(async () => (await (await fetch("/api/v1/cluster")).json()).data);
+  for (const { address } of cluster.nodes) await redisCli(address, "SET", name, "host|1", "PX", "600000");
+  await page.getByRole("button", { name: "Acquire a lock" }).first().click();
+  const form = page.getByRole("dialog", { name: /Acquire/ });
+  await form.getByLabel("Lock names").fill("of:the:operator");
+  await form.getByRole("button", { name: "Acquire", exact: true }).click();
+  const readStorage = () => page.evaluate(() => JSON.stringify({ ...sessionStorage }));
+  await expect.poll(readStorage).toContain("of:the:operator");
+  const other = await page.context().newPage();
+  try {
+    await other.goto(`${running.url}/locks`);
+    await expect(other.locator("[data-connection=live]").filter({ visible: true })).toBeVisible();
+    const rowsOf = (tab: Page) => tab.getByText(sessionId).filter({ visible: true });
+    for (const tab of [page, other]) await expect(rowsOf(tab).first()).toBeVisible();
+    await page.evaluate(() => fetch("/api/v1/session", { method: "DELETE" }));
+    for (const tab of [page, other]) {
+      await expect(tab.getByRole("dialog", { name: "Session expired" })).toBeVisible();
+      await expect(rowsOf(tab)).toHaveCount(0);
+    }
+    await logIn(page, "the viewer");
+    for (const tab of [page, other]) {
+      await expect(tab.getByRole("banner")).toContainText("the viewer (viewer)");
+      await expect(tab.getByText("PHPREDIS_SESSION:hidden-").first()).toBeVisible();
+      expect(await tab.content()).not.toContain(sessionId);
+    }
+    await expect.poll(readStorage).not.toContain("of:the:operator");
+
+    // No request of the first tab is refused here: only the other tab can tell it of the change.
+    await other.goto(`${running.url}/login`);
+    await logIn(other, "the admin");
+    await expect(page.getByRole("banner")).toContainText("the admin (admin)");
+  } finally {
+    await other.close();
+  }
+});

@@ -8,7 +8,7 @@ import { openDatabase, readLastConsole } from "@/lib/database";
 import { makeRoutedCommandLine, type RoutedCommandLine } from "../../support/console/command-routes";
 import { startRedisServers, type TestServer, type TestServers } from "../../support/servers/redis-server";
 import { TestSentinels } from "../../support/servers/sentinels";
-import { cases, IS_SOAK } from "../../support/soak";
+import { cases } from "../../support/soak";
 
 let production: RoutedCommandLine;
 let started: TestServers;
@@ -134,13 +134,3 @@ test.each(
   expect(pasted.stdout + pasted.stderr).toContain(works ? "lock:staging-only" : "SAME_NODES");
   expect(pasted.status === 0).toBe(works);
 });
-
-if (IS_SOAK)
-  test("a console without a login warns at its start if it has an external name", async () => {
-    // The port is taken, so it ends after checking its settings.
-    const start = async (...flags: string[]) =>
-      (await production.start(["--port", `${staging.port}`, ...flags]).finished).err;
-    expect(await start("--public-url", "https://locks.example.com")).toMatch(/only protection.*names nobody/);
-    expect(await start("--allowed-hosts", "locks.example.com")).toContain("only protection");
-    expect(await start("--allowed-hosts", "locks.example.com", "--tokens", "[]")).not.toContain("only protection");
-  });

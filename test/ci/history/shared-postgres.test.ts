@@ -1,6 +1,7 @@
 import { execFileSync } from "node:child_process";
 import { chmodSync, chownSync, copyFileSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { getCACertificates, setDefaultCACertificates } from "node:tls";
 import { gunzipSync } from "node:zlib";
 import { sql } from "kysely";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from "vitest";
@@ -40,6 +41,13 @@ async function expectRefusal(url: string, pattern: RegExp): Promise<void> {
   expect(String(error)).toMatch(pattern);
   expect(String(error)).not.toMatch(new RegExp(`${PASSWORD}|retries`));
   expect(isTransient(error)).toBe(false);
+}
+
+/** Whether PostgreSQL sees the console's connection as encrypted. */
+async function isEncrypted(url: string): Promise<boolean | undefined> {
+  const store = await Store.open(at(url), OWNER);
+  const read = sql<{ ssl: boolean }>`select ssl from pg_stat_ssl where pid = pg_backend_pid()`;
+  return (await read.execute(store.database).finally(() => store.close())).rows[0]?.ssl;
 }
 
 async function throughPgBouncer(url: string): Promise<string> {
@@ -206,17 +214,20 @@ describe("a company's PostgreSQL", () => {
     expect(await query(url, "SELECT name FROM items")).toEqual([{ name: "locked" }]);
   });
 
-  test("connection errors give the cause and the fix", async () => {
+  test("another host needs verified TLS, and connection errors give the cause and the fix", async () => {
     const url = await postgres.newDatabase();
     await expectRefusal(`${url}x`, /does not exist.*CREATE DATABASE/);
     await expectRefusal(`${url}?sslmode=verify-full`, /does not support SSL.*Enable TLS/);
+    // The same server, by an address that is not a loopback address.
+    const remote = url.replace("127.0.0.1", "0.0.0.0");
+    await expectRefusal(remote, /does not support SSL.*sslrootcert.*sslmode=disable/);
     const pooled = await throughPgBouncer(url);
     await expectRefusal(asRole(pooled, "nobody"), /Check the user and password/);
     await expectRefusal(`${pooled}?options=-csearch_path=x`, /unsupported startup parameter.*ALTER ROLE/);
 
     const authority = new Authority();
     onTestFinished(() => authority.remove());
-    const { cert, key } = authority.issue("server", { names: "IP:127.0.0.1" });
+    const { cert, key } = authority.issue("server", { names: "IP:127.0.0.1,IP:0.0.0.0" });
     const data = String((await query(url, "SHOW data_directory"))[0]?.data_directory);
     const { uid, gid } = statSync(data);
     for (const [name, source] of Object.entries({ "server.crt": cert, "server.key": key })) {
@@ -224,7 +235,10 @@ describe("a company's PostgreSQL", () => {
       chownSync(join(data, name), uid, gid);
       chmodSync(join(data, name), 0o600);
     }
-    writeFileSync(join(data, "pg_hba.conf"), "hostssl all carol all scram-sha-256\nhost all test all trust\n");
+    writeFileSync(
+      join(data, "pg_hba.conf"),
+      "hostssl all carol all scram-sha-256\nhost all test all trust\nlocal all test trust\n",
+    );
     for (const text of [
       "CREATE ROLE carol LOGIN PASSWORD 'other'",
       "ALTER SYSTEM SET ssl = on",
@@ -234,6 +248,28 @@ describe("a company's PostgreSQL", () => {
     await until(() => isUp(`${url}?sslmode=no-verify`), "TLS");
     const trusted = `${url}?sslmode=require&sslrootcert=${authority.cert}`;
     await expectRefusal(`${url}?sslmode=require`, /certificate.*sslrootcert=/);
+    await expectRefusal(remote, /certificate.*sslrootcert=.*sslmode=disable/);
+    await expectRefusal(`${url}?host=0.0.0.0`, /certificate.*sslrootcert=/);
+    const socket = String((await query(url, "SHOW unix_socket_directories"))[0]?.unix_socket_directories);
+    for (const plain of [
+      url,
+      `${remote}?sslmode=disable`,
+      `${remote}?host=${socket}`,
+      url.replace("127.0.0.1", encodeURIComponent(socket)),
+    ])
+      expect(await isEncrypted(plain), plain).toBe(false);
+    for (const mode of ["disable", "no-verify"]) {
+      vi.stubEnv("PGSSLMODE", mode);
+      expect(await isEncrypted(remote), mode).toBe(mode === "no-verify");
+    }
+    vi.unstubAllEnvs();
+    const defaults = getCACertificates();
+    setDefaultCACertificates([readFileSync(authority.cert, "utf8")]);
+    try {
+      expect(await isEncrypted(remote)).toBe(true);
+    } finally {
+      setDefaultCACertificates(defaults);
+    }
     await expectRefusal(`${trusted}.missing`, /no such file.*readable PEM/);
     const otherName = trusted.replace("127.0.0.1", "localhost");
     const onlyCa = "sslmode=verify-ca&uselibpqcompat=true";

@@ -116,22 +116,18 @@ describe("the console from its package", () => {
     });
 
     test.for([
-      ["with a warning", { REDLOCK_ALLOW_INSECURE: "1", REDLOCK_PUBLIC_URL: "https://locks.example.com" }, "warn"],
-      [
-        "at the level error",
-        { REDLOCK_ALLOW_INSECURE: "1", REDLOCK_LOG_LEVEL: "error", REDLOCK_PUBLIC_URL: "https://locks.example.com" },
-        "warn",
-      ],
-      ["with a generated admin", {}, "warn"],
-      ["that is refused", { REDLOCK_DATABASE_URL: "postgres://127.0.0.1/console" }, "error"],
-    ] as const)("logs only JSON at a start %s", async ([, settings, level], { onTestFinished }) => {
+      ["with a warning", { REDLOCK_NODE: "a" }, "warn", "REDLOCK_NODE"],
+      ["at the level error", { REDLOCK_LOG_LEVEL: "error", REDLOCK_NODE: "a" }, "warn", "REDLOCK_NODE"],
+      ["with a generated admin", {}, "warn", "no login"],
+      ["that is refused", { REDLOCK_DATABASE_URL: "postgres://127.0.0.1/console" }, "error", "no login"],
+    ] as const)("logs only JSON at a start %s", async ([, settings, level, text], { onTestFinished }) => {
       const { servers, stop } = await startRedisServers(1);
       onTestFinished(stop);
       const nodes = { REDLOCK_NODES: String(servers[0]?.url) };
       const { output } = await startDeployed(command(), createVolume(), { ...nodes, ...settings });
       const lines = output.trim().split("\n");
       expect(lines.map((line) => JSON.parse(line))).toContainEqual(
-        expect.objectContaining({ level, message: expect.stringContaining("no login") }),
+        expect.objectContaining({ level, message: expect.stringContaining(text) }),
       );
     });
 

@@ -84,6 +84,15 @@ describe("a console with users and tokens", () => {
     ]);
   });
 
+  test.each([
+    ["correct", PASSWORD, "10.0.0.5", Array(12).fill(200)],
+    ["wrong", "wrong", "10.0.0.6", [...Array(10).fill(401), 429, 429]],
+  ])("counts only the failures among twelve %s logins that arrive together", async (_, password, address, expected) => {
+    const sent = { method: "POST", headers: { "x-forwarded-for": address }, body: { name: "viewer", password } };
+    const answers = await Promise.all(Array.from({ length: 12 }, () => callApi("session", sent)));
+    expect(answers.map(({ status }) => status).toSorted()).toEqual(expected);
+  });
+
   test("limits wrong passwords for a name from one address, and not from another", async () => {
     const attempt = (address: string, password: string) =>
       callApi("session", {

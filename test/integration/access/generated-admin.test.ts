@@ -38,6 +38,17 @@ test("only the owner of the data folder gets in, also after a restart, until a l
   expect((await logIn(password)).status).toBe(401);
 });
 
+test.each([
+  [{ REDLOCK_PUBLIC_URL: "https://locks.example.com" }, 401],
+  [{ REDLOCK_ALLOWED_HOSTS: "localhost locks.example.com" }, 401],
+  [{ REDLOCK_PUBLIC_URL: "http://localhost:8080", REDLOCK_ALLOWED_HOSTS: "localhost" }, 200],
+  [{ REDLOCK_PUBLIC_URL: "https://locks.example.com", REDLOCK_ALLOW_INSECURE: "1" }, 200],
+])("on loopback with %j, a stranger gets %i", async (settings, status) => {
+  const file = join(await start({ HOST: "127.0.0.1", ...settings }), "admin-password");
+  expect((await callApi("locks")).status).toBe(status);
+  if (status === 401) expect((await logIn(readFileSync(file, "utf8").trim())).status).toBe(200);
+});
+
 test("the console does not start with an empty password, or without a place for one", async () => {
   const file = join(cli.folder, "admin-password");
   writeFileSync(file, "");

@@ -13,7 +13,11 @@ const PINGS = 36;
 let running: RunningConsole;
 
 test.beforeAll(async () => {
-  running = await startConsole({ REDLOCK_BASE_PATH: PATH, REDLOCK_TRUSTED_PROXIES: "127.0.0.1" });
+  running = await startConsole({
+    REDLOCK_BASE_PATH: PATH,
+    REDLOCK_TRUSTED_PROXIES: "127.0.0.1",
+    REDLOCK_ALLOW_INSECURE: "1",
+  });
 });
 
 test.afterAll(async () => {

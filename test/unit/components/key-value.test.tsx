@@ -4,7 +4,7 @@ import { afterEach, expect, it, onTestFinished, vi } from "vitest";
 import { ClustersProvider } from "@/components/clusters/clusters-context";
 import { LockSection } from "@/components/locks/detail/lock-section";
 import type { KeyValue } from "@/lib/contract";
-import { noteSession } from "@/lib/web/requests/session-end";
+import { isSessionOver } from "@/lib/web/requests/session-end";
 import { type Answer, clearBrowser, show, stubApi } from "../../support/browser/browser-rig";
 import * as navigation from "../../support/fakes/next-navigation";
 import { clusterOf, HELD_SPECS, lockDetail, lockView } from "../../support/fakes/view-fixtures";
@@ -56,9 +56,9 @@ it("drops the value when the session ends, so that the next person to log in doe
   showLock({}, true);
   await userEvent.click(await screen.findByText("Show value"));
   await screen.findByLabelText("Stored value");
-  act(() => noteSession(true));
+  act(() => isSessionOver.set(true));
   expect(screen.queryByLabelText("Stored value")).toBeNull();
-  act(() => noteSession(false));
+  act(() => isSessionOver.set(false));
   expect(screen.queryByLabelText("Stored value")).toBeNull();
 });
 

@@ -2,7 +2,8 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
-import { isLoopback, maskedLines, readEnvironment } from "@/lib/config";
+import { maskedLines, readEnvironment } from "@/lib/config";
+import { isLoopback } from "@/lib/contract";
 
 describe("the environment", () => {
   test("has a default for everything", () => {
@@ -37,6 +38,7 @@ describe("the environment", () => {
       environment: null,
       allowInsecure: false,
       hasLogin: false,
+      exposure: null,
       users: [],
       tokens: [],
       token: null,
@@ -140,6 +142,7 @@ describe("the environment", () => {
     [{ REDLOCK_OIDC_ROLES: '{ "sre": "root" }' }, "sre: role must be one of viewer, operator, admin"],
     [{ REDLOCK_OIDC_ROLES: '{ "sre": { "role": "admin", "pattern": "a" } }' }, "sre: unknown field pattern"],
     [{ HOST: "0.0.0.0", REDLOCK_DATABASE_URL: "postgres://db/console" }, "REDLOCK_ALLOW_INSECURE"],
+    [{ REDLOCK_ALLOWED_HOSTS: "a.example", REDLOCK_DATABASE_URL: "postgres://db/console" }, "HOSTS has a.example"],
   ])("refuses %j with a sentence", (env, part) => {
     const { errors } = readEnvironment(env);
     expect(errors.join("\n")).toContain(part);

@@ -1,3 +1,4 @@
+import { hash } from "node:crypto";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -62,19 +63,26 @@ test("a session stays ended when a password that was changed during a stop is ch
   });
 });
 
-test.each(["REDLOCK_USERS", "REDLOCK_USERS_FILE"])(
-  "a file in %s that stays empty revokes everyone, and one that is being rewritten does not",
-  async (variable) => {
+const CLEAR = { empty: () => writeUsers(""), missing: () => rmSync(join(folder, "users.json")) };
+
+test.each([
+  ["REDLOCK_USERS", "empty"],
+  ["REDLOCK_USERS", "missing"],
+  ["REDLOCK_USERS_FILE", "empty"],
+  ["REDLOCK_USERS_FILE", "missing"],
+] as const)(
+  "a file in %s that stays %s revokes everyone, and one that is being rewritten does not",
+  async (variable, state) => {
     vi.stubEnv("REDLOCK_USERS", "");
     vi.stubEnv(variable, join(folder, "users.json"));
     await whileRunning(async (access) => {
       const session = await logIn(access, "ann");
-      for (const users of ["", [ann], "", [ann]]) {
-        writeUsers(users);
+      for (const change of [CLEAR[state], () => writeUsers([ann]), CLEAR[state], () => writeUsers([ann])]) {
+        change();
         vi.advanceTimersByTime(3000);
         expect(await access.authenticate(session)).toMatchObject({ name: "ann" });
       }
-      writeUsers("");
+      CLEAR[state]();
       vi.advanceTimersByTime(10_000);
       expect(await access.authenticate(session)).toBeNull();
       await expect(logIn(access, "ann")).rejects.toThrow("Invalid name or password");
@@ -84,3 +92,18 @@ test.each(["REDLOCK_USERS", "REDLOCK_USERS_FILE"])(
     });
   },
 );
+
+test("a deleted file of tokens revokes them, and leaves the users alone", async () => {
+  const file = join(folder, "tokens.json");
+  writeFileSync(file, JSON.stringify([{ name: "deploy", role: "admin", sha256: hash("sha256", "secret") }]));
+  vi.stubEnv("REDLOCK_TOKENS", file);
+  await whileRunning(async (access) => {
+    const script = new Headers({ authorization: "Bearer secret" });
+    const session = await logIn(access, "ann");
+    expect(await access.authenticate(script)).toMatchObject({ name: "deploy" });
+    rmSync(file);
+    vi.advanceTimersByTime(10_000);
+    expect(await access.authenticate(script)).toBeNull();
+    expect(await access.authenticate(session)).toMatchObject({ name: "ann" });
+  });
+});

@@ -169,7 +169,7 @@ describe("the compose file", () => {
       POSTGRES_PASSWORD: password,
       POSTGRES_DB: name,
     } = services.postgres?.environment ?? {};
-    expect(config.databaseUrl).toBe(`postgres://${user}:${password}@postgres:5432/${name}`);
+    expect(config.databaseUrl).toBe(`postgres://${user}:${password}@postgres:5432/${name}?sslmode=disable`);
     expect(parse(compose.configs.prometheus.content).scrape_configs[0].static_configs).toEqual([
       { targets: [`console:${config.port}`] },
     ]);

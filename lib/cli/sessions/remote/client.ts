@@ -1,10 +1,11 @@
 import type { ReadableStream } from "node:stream/web";
 import { createParser, type EventSourceMessage } from "eventsource-parser";
 import * as z from "zod";
-import { type Config, isLoopback } from "@/lib/config";
+import type { Config } from "@/lib/config";
 import {
   errorBodySchema,
   formatRequest,
+  isLoopback,
   type NamedEvent,
   STREAM_PING_MS,
   type StreamEvents,

@@ -1,7 +1,14 @@
 import { request as ask, createServer, type Server } from "node:http";
 import type { AddressInfo } from "node:net";
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { refuseForeignName, refuseMalformed, refuseStopping, setRequestId } from "../../../../lib/server/http/requests";
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
+import { readEnvironment } from "@/lib/config";
+import {
+  refuseForeignName,
+  refuseForwarded,
+  refuseMalformed,
+  refuseStopping,
+  setRequestId,
+} from "../../../../lib/server/http/requests";
 
 let server: Server;
 let url: string;
@@ -98,6 +105,29 @@ describe("a web site that points its own name here", () => {
   ])("is not what asks for %j", async (host) => {
     expect((await send("/", { host })).status).toBe(200);
   });
+});
+
+test.each<[Record<string, string>, string, string, number]>([
+  [{}, "/api/v1/locks", "x-forwarded-for", 403],
+  [{}, "/", "x-forwarded-proto", 403],
+  [{}, "/metrics", "forwarded", 403],
+  [{}, "/", "x-real-ip", 403],
+  [{ REDLOCK_TRUSTED_PROXIES: "127.0.0.1" }, "/", "x-forwarded-for", 403],
+  [{}, "/", "x-request-id", 200],
+  [{}, "/healthz", "x-forwarded-for", 200],
+  [{}, "/readyz?require=database", "x-forwarded-for", 200],
+  [{ REDLOCK_TOKENS: "[]" }, "/", "x-forwarded-for", 200],
+  [{ REDLOCK_ALLOWED_HOSTS: "locks.example.com" }, "/", "x-forwarded-for", 200],
+  [{ REDLOCK_ALLOW_INSECURE: "1" }, "/", "x-forwarded-for", 200],
+])("a proxy's request needs a console with a login: with %j, %s with %s gets %i", async (env, path, header, status) => {
+  const { config } = readEnvironment(env);
+  const own = createServer((request, response) => refuseForwarded(request, response, config) || response.end());
+  onTestFinished(() => void own.close());
+  await new Promise<void>((resolve) => own.listen(0, "127.0.0.1", resolve));
+  const { port } = own.address() as AddressInfo;
+  const response = await fetch(`http://127.0.0.1:${port}${path}`, { headers: { [header]: "192.0.2.1" } });
+  expect(response.status).toBe(status);
+  expect(await response.text()).toMatch(status === 403 ? /Set REDLOCK_USERS.*REDLOCK_ALLOW_INSECURE/ : /^$/);
 });
 
 test("a console that stops refuses with 503, says when to come again, and ends the connection; a person reads a sentence", async () => {
