@@ -16,7 +16,7 @@ function expireRenewed(more: object) {
   const call = (async (_: string, { body }: { body: { dryRun: boolean; expiry?: string } }) => {
     if (!body.dryRun && body.expiry !== "any")
       throw new AppError("lock_changed", "Moved.", {
-        details: { doubt: "active_holder", activeHolder: { reason: "written", isWatched: false } },
+        details: { doubt: "active_holder", activeHolder: { reason: "written", mayBeLater: true } },
       });
     return { outcome: "expired", nodes: [], dryRun: body.dryRun, oldHolderMayActForMs: 0, freeFromMs: 0 };
   }) as unknown as typeof session.call;

@@ -53,7 +53,7 @@ export function useConsent(preview: Reports, isSingle: boolean): Consent {
   }));
   const holders = permitted.flatMap((report) => findActive(report) ?? []);
   const facts = new Set(holders.map((each) => describeActiveHolder(each).fact));
-  const widest = holders.find(({ isWatched }) => !isWatched) ?? holders[0];
+  const widest = holders.find(({ mayBeLater }) => mayBeLater) ?? holders[0];
   const choices = (
     <>
       {forbidden.length > 0 && (

@@ -46,7 +46,7 @@ export const expirySchema = z
   .regex(/^(any|(never|\d{1,16})(,(never|\d{1,16}))*)$/, 'the expiry that a dry run returned, or "any"')
   .optional()
   .describe(
-    "The `expiry` of a dry run, or `any` to accept an active holder. Without a `holdId` that a console watches, `any` also accepts a later holder with this value.",
+    "The `expiry` of a dry run, or `any` to accept an active holder. `any` also accepts a later holder with this value, unless a console has seen the hold of the `holdId` end.",
   );
 export const isLockSchema = z
   .boolean()

@@ -207,7 +207,7 @@ function listNeededOptions(preview: ForceExpireAnswer | RevokeAnswer, values: Va
   // The watch of a direct command ends with its process.
   const isUnseen = direct !== null && expiry?.includes("never") === true && values.expiry !== "any";
   const activeHolder =
-    preview.activeHolder ?? (isUnseen ? ({ reason: "unseen", isWatched: false } as const) : undefined);
+    preview.activeHolder ?? (isUnseen ? ({ reason: "unseen", mayBeLater: true } as const) : undefined);
   const words = activeHolder && describeActiveHolder(activeHolder);
   return [
     ...(isUnseen ? [WITH_WATCH] : []),

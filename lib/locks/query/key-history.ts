@@ -13,6 +13,7 @@ import {
   type ReadKey,
 } from "../holds/removals/old-keys";
 import { entriesByLock, readAction, type TokenRemoval } from "../holds/removals/operator-actions";
+import { findShortestLateMs } from "../holds/validity/renewal-times";
 import { measureBelievedValidityMs } from "../holds/validity/validity";
 import { epochOffsetOf, type ViewContext } from "../observe/context";
 import type { KeyFate } from "../observe/mirror/continuity";
@@ -110,6 +111,14 @@ export class KeyHistory {
     const { holders, clock } = this.#setup;
     const count = holders.findCyclingCount(node, resource);
     return count && { changedAt: count.changedAt, isAtRest: count.isAtRest(clock.now()) };
+  }
+
+  /** How long after a renewal the next one is due, by the latest hold with this value; 0 if that is unknown. */
+  findRenewalDueMs(resource: string, fingerprint: string): number {
+    const hold = this.#setup.store.holds
+      .listStates(resource)
+      .findLast(({ record }) => record.fingerprint === fingerprint);
+    return hold === undefined ? 0 : findShortestLateMs(hold.record);
   }
 
   /** When the last known key of a node expires, milliseconds from now; null if never, or unknown. */

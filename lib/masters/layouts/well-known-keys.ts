@@ -36,14 +36,24 @@ const BULL_LOCK = {
 };
 /** `<worker>:<count>`: the tokens of BullMQ's workers. Python's UUID has no hyphens. A longer number is a time. */
 export const WORKER_TOKEN = /^([0-9a-f]{8})(?:-[0-9a-f-]{27}:\d+|[0-9a-f]{24}:\d{1,9})$/;
+const PYTHON_TOKEN = /^([0-9a-f]{8})[0-9a-f]{24}:\d{1,9}$/;
+const PREFIXED_LOCK = /^(?:[^:]*:){3,}lock$/;
 const STALLED_REASON =
   "Without its lock the job looks stalled and the queue runs it a second time. Use the queue's own tooling.";
 
 /** The more specific layouts come first. */
 export const wellKnownKeys: readonly Layout[] = [
   stringLayout({ ...jobLock("certain"), key: BULL_LOCK, value: WORKER_TOKEN, holder: workerOf }),
-  // With another prefix than the usual one, which may contain colons.
-  stringLayout({ ...jobLock("probable"), key: /^(?:[^:]*:){3,}lock$/, value: WORKER_TOKEN, holder: workerOf }),
+  // With another prefix than the usual one, which may contain colons. A hand-written lock can have a random ID and a
+  // PID, which looks like Python's token, so an operator can overrule that guess.
+  stringLayout({
+    ...jobLock("probable"),
+    key: PREFIXED_LOCK,
+    value: PYTHON_TOKEN,
+    holder: workerOf,
+    refusal: undefined,
+  }),
+  stringLayout({ ...jobLock("probable"), key: PREFIXED_LOCK, value: WORKER_TOKEN, holder: workerOf }),
   // Bull, the predecessor of BullMQ, writes a plain UUID. Applications that fetch jobs themselves choose their own token.
   stringLayout({ ...jobLock("probable"), label: "Bull job lock", key: BULL_LOCK }),
   stringLayout({ id: "medusa", ...medusa(/^\*$/), holder: () => "anonymous: any client can release it" }),

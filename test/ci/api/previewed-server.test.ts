@@ -199,7 +199,7 @@ test("tracking on another server does not vouch for a later preview", async () =
   const { inventory } = await getCluster();
   await until(() => inventory.progress.scan().nodes[0]?.mode !== "tracking", "the node to be polled");
   const { activeHolder } = await dataOf(send("locked", { dryRun: true }), forceExpireAnswerSchema);
-  expect(activeHolder).toEqual({ reason: "unseen", isWatched: false });
+  expect(activeHolder).toEqual({ reason: "unseen", mayBeLater: true });
   setup.link.redirect(setup.server.port);
   await untilWatched();
 });

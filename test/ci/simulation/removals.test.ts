@@ -12,6 +12,38 @@ test("removals delete only what was shown, and state only what is true", async (
 
 /** Shrunk histories that random seeds rarely produce. */
 const RARE_HISTORIES: Record<string, History> = {
+  "an earlier holder's key that a failover brings back, in a direct command": {
+    seed: 170358,
+    nodeCount: 1,
+    isPolled: true,
+    isDedicated: true,
+    locks: [{ name: "lock:audit", value: "worker", ttl: "long" }],
+    steps: [
+      {
+        at: 6.809,
+        kind: "holder",
+        lock: "lock:audit",
+        identity: 1,
+        ttl: 600,
+        behavior: "holds",
+        after: 22.517,
+        retryEvery: 0.1,
+      },
+      {
+        at: 19.467,
+        kind: "holder",
+        lock: "lock:audit",
+        identity: 0,
+        ttl: 600,
+        behavior: "dies",
+        after: 18.296,
+        retryEvery: 2,
+      },
+      { at: 25.283, kind: "fault", fault: "failover", nodes: "a", lasts: 10.373 },
+      { at: 32.069, kind: "operator", route: "bulk", lock: "lock:audit", seed: 551496 },
+      { at: 50.386, kind: "operator", route: "direct", lock: "lock:audit", seed: 326181 },
+    ],
+  },
   "a preview of a marker at the moment of its revoke": {
     seed: 730104083,
     nodeCount: 3,
@@ -609,3 +641,38 @@ test("a successor with the same value has its own age after a force-expire that 
   expect(verdict).toBe("held");
   expect(firstSeenAt).toBeGreaterThanOrEqual(readAt - 8000);
 });
+
+test.for(["without a reading", "with an outdated reading"])(
+  "a node that the preview could not read is finished by the end that the others showed, %s",
+  async (variant) => {
+    const lock = "lock:job";
+    const locks = [{ name: lock, value: "constant", ttl: "long" }] as const;
+    const world = new World({ seed: 1, nodeCount: 3, isPolled: false, isDedicated: false, locks, steps: [] });
+    const requests = new Requests(world, new Dice(1), "console");
+    const send = async (body: object) => {
+      const target = { fingerprint: world.listKeys(lock)[0]?.fingerprint ?? "", reason: "stuck" };
+      return (await requests.send("force-expire", lock, { ...target, dryRun: false, ...body })).answer;
+    };
+    const play = async () => {
+      await world.startConsole();
+      await world.pause(2.3);
+      world.tryHold({ lock, identity: 0, ttl: 600 });
+      await world.pause(20);
+      const reconnect = world.cut(world.simulation.masters[2] ?? expect.unreachable());
+      const isOutdated = variant === "with an outdated reading";
+      if (isOutdated) for (const master of world.simulation.masters) master.set(lock, "locked", 600_123);
+      await world.pause(20);
+      const preview = await send({ dryRun: true });
+      if (!isOutdated) reconnect();
+      await world.pause(5);
+      expect(await send({ holdId: preview?.holdId })).toMatchObject({ outcome: "partial" });
+      if (isOutdated) reconnect();
+      await world.pause(5);
+      expect((await requests.readLock(lock)).missedKeys?.nodes).toEqual(["c"]);
+      expect(await send({ oldKeysOnly: true })).toMatchObject({ outcome: "expired" });
+    };
+    await world.simulation.clock.until(play());
+    world.stopConsoles();
+    expect(world.listKeys(lock)).toEqual([]);
+  },
+);

@@ -263,7 +263,7 @@ describe("an identified holder", () => {
     const { lock, fingerprint } = await hold("alive");
     const body = { fingerprint, reason };
     const { holdId, activeHolder } = await readData(act("alive", "force-expire", { ...body, dryRun: true }));
-    expect(activeHolder).toEqual({ reason: "alive", isWatched: true });
+    expect(activeHolder).toEqual({ reason: "alive", mayBeLater: false });
     for (const more of [{}, { holdId }])
       expect(await errorOf(act("alive", "force-expire", { ...body, ...more }))).toMatchObject({
         details: { doubt: "active_holder" },

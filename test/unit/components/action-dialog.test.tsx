@@ -37,7 +37,7 @@ function answerTo({ body }: SeenRequest, over: Partial<ForceExpireAnswer> = {}):
   return [{ outcome: "expired", dryRun: body.dryRun, oldHolderMayActForMs: 15_600, freeFromMs: 0, nodes, ...over }];
 }
 
-const WRITTEN = { reason: "written", isWatched: true } as const;
+const WRITTEN = { reason: "written", mayBeLater: false } as const;
 const SESSION = { text: "It is named like a session.", needsAdmin: false };
 
 function refuse(details: object): Answer {
@@ -89,7 +89,7 @@ describe("force-expire", () => {
     const seen = stub((request) =>
       request.body.holdId === undefined
         ? answerTo(request, { expiry: "17", holdId: "seen" })
-        : answerTo(request, { expiry: "18", holdId: "later", activeHolder: { reason: "unseen", isWatched: false } }),
+        : answerTo(request, { expiry: "18", holdId: "later", activeHolder: { reason: "unseen", mayBeLater: true } }),
     );
     show(<Dialog />);
     await screen.findByLabelText("Reason");

@@ -25,7 +25,7 @@ function open(answer: (query: URLSearchParams) => LockList, connected?: string, 
           freeFromMs: 0,
           nodes: [],
           family: resource.replace(/[^:]+$/, "*"),
-          activeHolder: resource === "orders:001" ? { reason: "unseen", isWatched: false } : undefined,
+          activeHolder: resource === "orders:001" ? { reason: "unseen", mayBeLater: true } : undefined,
           mayBeData: resource.includes("json") ? { text: "A document.", needsAdmin: false } : undefined,
         };
         const answer = { outcome: "expired", dryRun: body.dryRun, holdId: `hold of ${resource}`, ...facts };

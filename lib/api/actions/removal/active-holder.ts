@@ -1,11 +1,12 @@
 // Whether a removal needs the operator to accept an active holder, with `expiry: "any"`.
 
 import * as z from "zod";
-import { AppError, CONSOLE_CLIENT_NAME, describeActiveHolder } from "@/lib/contract";
+import { AppError, describeActiveHolder } from "@/lib/contract";
 import type { ActionContext } from "../context";
 import type { NodeResult } from "./answer";
 import { describeTarget, mayHaveChanged } from "./report";
 import type { RemovalRequest } from "./request";
+import { RECENT_RENEWAL_MS } from "./situation";
 import type { CheckedTarget } from "./verify-target";
 
 export const activeHolderSchema = z
@@ -16,7 +17,7 @@ export const activeHolderSchema = z
         "`alive`: the holder has just renewed or responded. `written`: the key was written since the preview. " +
           "`renewing`: it probably will be. `unseen`: nothing can show that it is untouched.",
       ),
-    isWatched: z.boolean().describe("False if accepting an active holder also accepts a later one with this value."),
+    mayBeLater: z.boolean().describe("Accepting it also accepts a later holder with this value, unless one is seen."),
   })
   .meta({ title: "ActiveHolder" });
 export type ActiveHolder = z.infer<typeof activeHolderSchema>;
@@ -29,31 +30,31 @@ export function findActiveHolder(
   wasAlive: boolean,
 ): ActiveHolder | undefined {
   if (request.expiry === "any") return undefined;
-  const { check, detail, fingerprint, isEngineToken } = target;
+  const { check, isEngineToken } = target;
   const keys = [...check.keys.values()].filter(({ node, record }) => node.hasTarget && record.kind === "shown");
   // Finishing leaves the other nodes to a later holder, whatever that does.
   const meant = keys.filter(({ node }) => !request.oldKeysOnly || target.selected.includes(node));
   const isKept = (reason: string): boolean =>
     meant.some(({ decision }) => decision.kind === "keep" && decision.reason === reason);
-  const isWatched = isHoldWatched(target);
-  // A revoke lets no other holder in, and the console's own lock protects no work that it does not know of.
-  // To a command or a second console, that is a lock which a console has left to expire.
-  const isLeftByConsole = detail.purpose === "expire" && target.client?.name === CONSOLE_CLIENT_NAME;
-  const isOwn = isLeftByConsole || context.cluster.holdings.isOwn(fingerprint);
-  const mayHarm = !request.isRevoke && !request.oldKeysOnly && !isOwn;
+  // Even a watch takes a quick handover for a renewal, and it can break.
+  const mayBeLater = !isEngineToken;
+  // A revoke lets no other holder in.
+  const mayHarm = !request.isRevoke && !request.oldKeysOnly;
   const { kind, further } = describeTarget(context, target, "force-expire");
   const isAlive = wasAlive || [kind, ...further.map((each) => each.kind)].includes("alive");
-  if (mayHarm && isAlive) return { reason: "alive", isWatched };
-  if (isKept("written")) return { reason: "written", isWatched };
-  if (isKept("unseen")) return { reason: "unseen", isWatched };
-  const isRenewing = detail.holder?.fingerprint === fingerprint && detail.holderState?.renewal === "renewing";
-  const willBeWritten = isRenewing && !isEngineToken && !request.oldKeysOnly;
-  return request.dryRun && willBeWritten ? { reason: "renewing", isWatched } : undefined;
+  if (mayHarm && isAlive) return { reason: "alive", mayBeLater };
+  if (isKept("written")) return { reason: "written", mayBeLater };
+  if (isKept("unseen")) return { reason: "unseen", mayBeLater };
+  const willBeWritten = !isEngineToken && !request.oldKeysOnly && isRenewing(context, target);
+  return request.dryRun && willBeWritten ? { reason: "renewing", mayBeLater } : undefined;
 }
 
-function isHoldWatched({ check, isEngineToken }: CheckedTarget): boolean {
-  const keys = [...check.keys.values()].filter(({ node, record }) => node.hasTarget && record.kind === "shown");
-  return isEngineToken || keys.every(({ watch }) => watch !== "none");
+/** The holder's state goes by its longest pause, which an outage may have caused. So the shortest one must agree. */
+function isRenewing({ cluster }: ActionContext, { resource, fingerprint, detail }: CheckedTarget): boolean {
+  const { holder, holderState, lastRenewedAt, readAt } = detail;
+  if (holder?.fingerprint !== fingerprint || holderState?.renewal !== "renewing") return false;
+  const dueMs = cluster.inventory.keys.findRenewalDueMs(resource, fingerprint);
+  return lastRenewedAt !== null && readAt - lastRenewedAt <= Math.max(RECENT_RENEWAL_MS, dueMs);
 }
 
 /** The same refusal as before a change, if the nodes themselves have kept every key. @throws AppError lock_changed */
@@ -67,7 +68,7 @@ export function refuseIfAllKept(request: RemovalRequest, target: CheckedTarget, 
   if (results.some(mayHaveChanged) || !results.some(isKept)) return;
   throw refuseActiveHolder({
     reason: lateReasons.has("unseen") ? "unseen" : "written",
-    isWatched: isHoldWatched(target),
+    mayBeLater: !target.isEngineToken,
   });
 }
 

@@ -161,17 +161,13 @@ function predictRefusal({ master, hasTarget }: TargetNode, resource: string, exp
 function predictResult({ master, reading, hasTarget, fault }: TargetNode, done: Change["done"]): NodeResult {
   const remainingMs = "remainingMs" in reading && reading.remainingMs !== null ? Math.round(reading.remainingMs) : null;
   const common = { node: master.id, remainingMs, reason: null };
+  const unreachable = { ...common, result: "unreachable" } as const;
   if (hasTarget) return { ...common, result: done };
   switch (reading.kind) {
     case "free":
       return { ...common, result: "gone" };
     case "unknown":
-      return {
-        ...common,
-        result: "unreachable",
-        reason: reading.reason,
-        ...(fault === "error" && { isRefused: true }),
-      };
+      return { ...unreachable, reason: reading.reason, ...(fault === "error" && { isRefused: true }) };
     case "token":
       return { ...common, result: "changed", reason: `held by ${reading.fingerprint}` };
     case "foreign":
@@ -183,6 +179,7 @@ function predictResult({ master, reading, hasTarget, fault }: TargetNode, done: 
 
 function toNodeResult({ master }: TargetNode, done: Change["done"], answer: ApplyAnswer): NodeResult {
   const common = { node: master.id, remainingMs: null, reason: null };
+  const unreachable = { ...common, result: "unreachable" } as const;
   switch (answer.kind) {
     case "done":
       return { ...common, result: done };
@@ -190,21 +187,15 @@ function toNodeResult({ master }: TargetNode, done: Change["done"], answer: Appl
     case "gone":
       return { ...common, result: answer.kind };
     case "in_use":
-      return {
-        ...common,
-        result: "unreachable",
-        reason: "its thread kept working under the lock",
-        isRefused: true,
-        isKept: true,
-      };
+      return { ...unreachable, reason: "its thread kept working under the lock", isRefused: true, isKept: true };
     case "timeout":
-      return { ...common, result: "unreachable", reason: "timeout", isReplyLost: true };
+      return { ...unreachable, reason: "timeout", isReplyLost: true };
     case "unreachable":
-      return { ...common, result: "unreachable", reason: answer.reason, isReplyLost: answer.isReplyLost };
+      return { ...unreachable, reason: answer.reason, isReplyLost: answer.isReplyLost };
     case "quarantined":
-      return { ...common, result: "unreachable", reason: answer.reason };
+      return { ...unreachable, reason: answer.reason };
     case "error":
-      return { ...common, result: "unreachable", reason: answer.reason, isRefused: true };
+      return { ...unreachable, reason: answer.reason, isRefused: true };
     default:
       return answer satisfies never;
   }

@@ -125,7 +125,7 @@ async function expireHold(context: ActionContext, request: RemovalRequest): Prom
   const { resource, dryRun } = request;
   const target = await verifyTarget(context, request);
 
-  const before = captureStateBefore(context, request, target, "force-expire");
+  const before = captureStateBefore(context, request, target);
   const queue = await findBlockingQueue(context, target);
   const keepValue = prepareUndo(context, request, target);
   const deletion = await deleteKeys(context, request, target);
@@ -195,13 +195,7 @@ function reportDeletion(
   context: ActionContext,
   request: RemovalRequest,
   target: VerifiedTarget,
-  {
-    situation,
-    cautions,
-    oldHolderMayActForMs,
-    auditToken,
-    queue,
-  }: StateBefore & { readonly queue: FairQueue | undefined },
+  { fields, auditToken, queue }: StateBefore & { readonly queue: FairQueue | undefined },
   deletion: Deletion,
 ): Done<ForceExpireAnswer> {
   const { fingerprint, dryRun, oldKeysOnly } = request;
@@ -211,19 +205,16 @@ function reportDeletion(
     results.map((each) => (otherPrimaries.has(each.node) ? { ...each, result: "unreachable" } : each)),
   );
   const queueFreeMs = queue === undefined ? 0 : queue.clearsInMs;
-  const warnings = [...cautions.warnings];
+  const warnings = [...fields.warnings];
   if (dryRun && !oldKeysOnly && context.cluster.layouts.mayReturn(target.identity?.recognition.id ?? ""))
     warnings.push(MAY_RETURN);
   if (wakeFailures.length > 0) warnings.push(warnOfWakeFailures(wakeFailures.sort()));
   if (queue !== undefined) warnings.push({ kind: "queue_blocked", text: explainFairQueue(queue) });
   const answer = {
     outcome: outcomeOf(request, target, deletion),
-    dryRun,
-    situation,
-    oldHolderMayActForMs,
+    ...fields,
     freeFromMs: keysFreeMs === null || queueFreeMs === null ? null : Math.max(keysFreeMs, queueFreeMs),
     nodes: oldKeysOnly ? [...results, ...listKeptNodes(target)] : results,
-    ...cautions,
     warnings,
   };
   const kinds = listStillBlocked(answer).map(({ kind }) => kind);

@@ -10,6 +10,7 @@ import type { RemovalRequest } from "./request";
 
 export const MAY_BE_COUNTER =
   "The value is a number, and only a rule calls it a lock. If it is a semaphore, latch or counter, deleting it corrupts the count.";
+const MAY_BE_JOB = "This looks like a BullMQ job's lock. If it is one, the queue runs that job a second time.";
 
 export const mayBeDataSchema = z
   .strictObject({
@@ -20,9 +21,11 @@ export const mayBeDataSchema = z
 export type MayBeData = z.infer<typeof mayBeDataSchema>;
 
 /** Undefined for a confirmed lock, and for a possible one without a sign of data. */
-export function findMayBeData({ isNumber, detail }: Target): MayBeData | undefined {
+export function findMayBeData({ isNumber, identity, detail }: Target): MayBeData | undefined {
   const { dataWarning, looksLikeData, certainty, rule } = detail;
   if (isNumber) return { text: MAY_BE_COUNTER, needsAdmin: false };
+  // The layout itself refuses all other job locks.
+  if (identity?.recognition.id === "bullmq") return { text: MAY_BE_JOB, needsAdmin: false };
   if (dataWarning === undefined || !(looksLikeData || certainty === "confirmed")) return undefined;
   return { text: dataWarning, needsAdmin: rule?.kind === "not_locks" };
 }

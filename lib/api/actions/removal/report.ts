@@ -1,6 +1,6 @@
 // Step 4 of a removal: what the response and the audit log say about it.
 
-import type { RemovalSituation } from "@/lib/contract";
+import { CONSOLE_CLIENT_NAME, type RemovalSituation } from "@/lib/contract";
 import { type NodeReading, quorumOf, verdictOf } from "@/lib/engine/core";
 import { boundValidityMs } from "@/lib/locks";
 import { REVOKED_LAYOUT_ID } from "@/lib/masters/layouts";
@@ -15,10 +15,11 @@ import type { CheckedTarget, VerifiedTarget } from "./verify-target";
 
 /** The part of a report that describes the lock before the change. */
 export interface StateBefore {
-  /** Only for a dry run. */
-  readonly situation: RemovalSituation | undefined;
-  readonly cautions: Cautions;
-  readonly oldHolderMayActForMs: number | null;
+  readonly fields: Cautions & {
+    readonly dryRun: boolean;
+    readonly situation: RemovalSituation | undefined;
+    readonly oldHolderMayActForMs: number | null;
+  };
   readonly auditToken: { readonly tokenExpiresAt: number | null } | { readonly keyExpiresAt: number | null };
 }
 
@@ -27,12 +28,15 @@ export function captureStateBefore(
   context: ActionContext,
   request: RemovalRequest,
   target: VerifiedTarget,
-  verb: SituationFacts["verb"],
 ): StateBefore {
+  const { dryRun, isRevoke } = request;
   return {
-    situation: request.dryRun ? describeTarget(context, target, verb) : undefined,
-    cautions: describeCautions(context, request, target),
-    oldHolderMayActForMs: oldHolderMayActForMs(context, target),
+    fields: {
+      dryRun,
+      situation: dryRun ? describeTarget(context, target, isRevoke ? "revoke" : "force-expire") : undefined,
+      oldHolderMayActForMs: oldHolderMayActForMs(context, target),
+      ...describeCautions(context, request, target),
+    },
     auditToken: {
       ...auditToken(target, context.cluster.wallClock()),
       ...(request.expiry === "any" && { activeHolderAccepted: true }),
@@ -58,7 +62,10 @@ export function describeTarget(
   const clientSilenceMs =
     client === null ? Number.POSITIVE_INFINITY : cluster.inventory.clients.measureSilenceMs(client.id);
   const facts = { verb, fingerprint, client, clientSilenceMs, dataWarning, isOneServer, isMarker, nodes, ages };
-  return describeSituation({ ...facts, lock: detail });
+  // A command or a second console knows only the locks that a console has left to expire.
+  const isLeftByConsole = detail.purpose === "expire" && client?.name === CONSOLE_CLIENT_NAME;
+  const isConsoleLock = isLeftByConsole || cluster.holdings.isOwn(fingerprint);
+  return describeSituation({ ...facts, isConsoleLock, lock: detail });
 }
 
 /**

@@ -75,18 +75,18 @@ export const revoke = endpoint("POST /locks/{id}/revoke", {
 
 /** Reads, verifies, swaps the token and reports. The caller checks permissions and writes the audit entries. */
 export function revokeHold(context: ActionContext, request: RemovalRequest): Promise<Done<RevokeAnswer>> {
-  return runInTurn(context, request, (received) => swapToken(context, received));
+  return runInTurn(context, { ...request, isRevoke: true }, (received) => swapToken(context, received));
 }
 
 async function swapToken(context: ActionContext, request: RemovalRequest): Promise<Done<RevokeAnswer>> {
   const { resource, dryRun } = request;
   if (request.oldKeysOnly) throw new AppError("invalid_request", "Only a force-expire takes oldKeysOnly.");
-  const target = await verifyTarget(context, { ...request, isRevoke: true });
+  const target = await verifyTarget(context, request);
   const { swappable } = target;
   if (swappable === null) throw new AppError("layout_refused", NOT_SWAPPABLE);
 
   const replacement = Buffer.from(revokedValue(context.cluster.newToken()));
-  const before = captureStateBefore(context, request, target, "revoke");
+  const before = captureStateBefore(context, request, target);
   const keepValue = prepareUndo(context, request, target);
   const results = await changeNodes(context, target, {
     done: "revoked",
@@ -102,9 +102,9 @@ async function swapToken(context: ActionContext, request: RemovalRequest): Promi
 }
 
 function reportSwap(
-  { fingerprint, dryRun }: RemovalRequest,
+  { fingerprint }: RemovalRequest,
   target: VerifiedTarget,
-  { situation, cautions, oldHolderMayActForMs, auditToken }: StateBefore,
+  { fields, auditToken }: StateBefore,
   { results, replacement }: { readonly results: NodeResult[]; readonly replacement: Buffer },
 ): Done<RevokeAnswer> {
   const { nodes, counted } = target;
@@ -115,14 +115,11 @@ function reportSwap(
   const hasNoTtl = nodes.some(({ hasTarget, key }) => hasTarget && key?.remainingMs === null);
   const answer: RevokeAnswer = {
     outcome: !results.some(mayHaveChanged) ? "none" : isRevoked && isEnough ? "revoked" : "partial",
-    dryRun,
-    situation,
-    oldHolderMayActForMs,
+    ...fields,
     freeFromMs: freeFromMs(target, results),
     nodes: results,
-    ...cautions,
     warnings: [
-      ...cautions.warnings,
+      ...fields.warnings,
       ...(hasNoTtl ? [NO_TTL] : []),
       ...(target.client?.status === "responsive" ? [] : [NOT_NOTIFIED]),
     ],

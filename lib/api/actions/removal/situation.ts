@@ -20,7 +20,7 @@ import { quorumOf } from "@/lib/engine/core";
 import { isRemovedEngineToken, type KeyAges, NO_OUTCOME } from "@/lib/locks";
 
 /** A holder that renewed or replied within this time counts as alive. */
-const RECENT_RENEWAL_MS = 10_000;
+export const RECENT_RENEWAL_MS = 10_000;
 
 /** For this long after a force-expire, a preview warns that the holder may be a new one. */
 const SOON_MS = 10 * 60_000;
@@ -42,6 +42,8 @@ export interface SituationFacts {
   readonly isOneServer: boolean;
   /** The value is what a revoke wrote. */
   readonly isMarker: boolean;
+  /** A console holds it for someone else, so its signs of life say nothing about their work. */
+  readonly isConsoleLock: boolean;
   /** The nodes that decide who holds the lock, as just read. */
   readonly nodes: readonly (KeyAges["keys"][number] & { readonly hasTarget: boolean; readonly isChanged: boolean })[];
   readonly ages: Omit<KeyAges, "keys">;
@@ -128,7 +130,7 @@ function noQuorum({ nodes, isOneServer, verb }: Subject): SituationStatement | n
 
 function alive(subject: Subject): SituationStatement | null {
   const { client, lock, verb, mayProtectWork } = subject;
-  if (!mayProtectWork || !hasOneWorker(lock)) return null;
+  if (!mayProtectWork || !hasOneWorker(lock) || subject.isConsoleLock) return null;
   const renewedAgo = hasJustRenewed(subject) ? formatAgo(lock, lock.lastRenewedAt) : null;
   const hasJustReplied = client?.status === "responsive" && subject.clientSilenceMs <= RECENT_RENEWAL_MS;
   if (renewedAgo === null && !hasJustReplied) return null;
@@ -246,7 +248,13 @@ function describeOldKeysEffect(subject: Subject): string {
   }
   const others = listOtherHolderKeys(subject);
   if (others.length === 0) return "This token has too few keys to hold the lock.";
-  return others.some(({ age }) => age === "newer") ? "The lock has a new holder, which keeps it." : OTHER_HOLDER;
+  const isNew = others.some((key) => isCertainlyNewer(key, subject.ages));
+  return isNew ? "The lock has a new holder, which keeps it." : OTHER_HOLDER;
+}
+
+/** A failover can bring back an earlier holder's key, and the new primary's uptime does not show that. */
+function isCertainlyNewer({ age, watchedSince }: KeyAges["keys"][number], { forceExpires }: Subject["ages"]): boolean {
+  return age === "newer" && forceExpires.slice(0, 1).some(({ at }) => watchedSince <= at);
 }
 
 function unknown(subject: Subject): SituationStatement | null {
@@ -284,7 +292,8 @@ function describeWorker({ lock, isListedHolder, isMarker }: Subject): string {
   return isListedHolder ? "the holder is" : "the client with this token is";
 }
 
-function successor({ nodes, ages: { forceExpires, now }, fingerprint, isMarker }: Subject): SituationStatement | null {
+function successor({ nodes, ages, fingerprint, isMarker }: Subject): SituationStatement | null {
+  const { forceExpires, now } = ages;
   // One without an outcome may still be running, or may have changed nothing.
   const latest = forceExpires.find(({ outcome }) => outcome !== NO_OUTCOME);
   const keys = nodes.filter(({ isChanged, age }) => isChanged && age !== "old");
@@ -295,7 +304,7 @@ function successor({ nodes, ages: { forceExpires, now }, fingerprint, isMarker }
     latest.nodes.some((each) => each.node === node && (each.result === "deleted" || each.result === "gone"));
   const ago = formatElapsed(now - latest.at);
   const common = { kind: "successor", tone: "warning", check: null } as const;
-  const areAllNewer = nodes.every(({ isChanged, age }) => !isChanged || age === "newer");
+  const areAllNewer = nodes.every((key) => !key.isChanged || isCertainlyNewer(key, ages));
   if (latest.fingerprint === fingerprint || !nodes.every(wasFree) || !areAllNewer)
     return {
       ...common,

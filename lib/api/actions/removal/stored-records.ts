@@ -32,7 +32,8 @@ export function listStoredRecords(
     const { result, isKept } = results.find((each) => each.node === node.master.id) ?? {};
     if (end !== null && !isKept && !expiries.some((time) => time === end || Math.abs(time - end) < SAME_EXPIRY_MS))
       expiries.push(end);
-    return { ...record, node: node.master.id, ...(result === "unreachable" && { at: Math.ceil(at + epochOffsetMs) }) };
+    const isMissed = result === "unreachable" || (isKept && target.check.findRecord(node).kind === "unread");
+    return { ...record, node: node.master.id, ...(isMissed && { at: Math.ceil(at + epochOffsetMs) }) };
   });
   return { records, expiries: expiries.map((time) => (Number.isFinite(time) ? Math.round(time) : null)) };
 }

@@ -113,8 +113,8 @@ const ACTIVE_HOLDER_FACTS = {
 /** Why a removal needs the operator's word, and whom that word accepts. */
 export function describeActiveHolder(active: {
   readonly reason: keyof typeof ACTIVE_HOLDER_FACTS;
-  readonly isWatched: boolean;
+  readonly mayBeLater: boolean;
 }): { readonly fact: string; readonly whom: string } {
-  const whom = `an active holder${active.isWatched ? "" : ", or a later holder with this value"}`;
+  const whom = `an active holder${active.mayBeLater ? ", or a later holder with this value" : ""}`;
   return { fact: ACTIVE_HOLDER_FACTS[active.reason], whom };
 }

@@ -11,10 +11,7 @@ export const EXPIRY_SPREAD_MS = 1000;
 /** What a preview recorded of one node. */
 export type KeyRecord =
   /** `expiries` is empty if the expiry was not read. It has several times if the request does not say which node had which. */
-  | { readonly kind: "shown"; readonly expiries: readonly number[] }
-  | { readonly kind: "spared" }
-  /** `earlier` is the key's last reading before the preview. */
-  | { readonly kind: "unread"; readonly earlier?: { readonly expiresAt: number; readonly errorMs: number } };
+  { readonly kind: "shown"; readonly expiries: readonly number[] } | { readonly kind: "spared" | "unread" };
 
 /**
  * What was seen of a key since its record.

@@ -47,6 +47,8 @@ export interface ReadKey {
   readonly rewrittenAt: number;
   /** Since when the watch has seen the key with its value; negative infinity if it has no key, or found it after its last interruption. */
   readonly foundAt: number;
+  /** Since when this process has followed the node without a gap, and so would have noticed a failover. */
+  readonly watchedSince: number;
 }
 
 export interface ClassifiedKey extends ReadKey {
@@ -192,8 +194,10 @@ function decideAgain(
     const latest = Math.max(...shown, (record.kind === "unread" && record.expiresAt) || NO_TTL);
     return shown.includes(NO_TTL) || expiresAt <= latest + EXPIRY_SPREAD_MS ? old : null;
   }
-  // A key was kept because it may have been a later hold's.
-  if (record.kind === "spared" || findResult(removal, key.node)?.isKept || expiresAt === NO_TTL) return null;
+  // A kept key may have been a later hold's, unless it stayed only because the preview had not read its node.
+  const wasOnlyUnread = record.kind === "unread" && record.at < removal.at;
+  const wasRefused = findResult(removal, key.node)?.isKept && !wasOnlyUnread;
+  if (record.kind === "spared" || wasRefused || expiresAt === NO_TTL) return null;
   if (isWrittenSince(key, removal) || mayBeLaterHold(key, removal, keys, own)) return null;
   // Without an outcome, every node may have been cleared. A later hold would then have all of them, or a fixed end.
   const isCut = keys.some(
@@ -203,14 +207,14 @@ function decideAgain(
   if (removal.outcome === NO_OUTCOME && (!isCut || isFixedEnd(record.expiresAt ?? NO_TTL))) return null;
   // A reading that comes from a TTL can offer a removal, but not decide one.
   const errorMs = EXPIRY_TOLERANCE_MS + (key.exactExpiry === undefined ? key.errorMs + NODE_CLOCK_ERROR_MS : 0);
-  if (record.expiresAt !== undefined)
-    return isOneOf(expiresAt, [record.expiresAt], errorMs + (record.errorMs ?? 0)) ? old : null;
+  if (record.expiresAt !== undefined && isOneOf(expiresAt, [record.expiresAt], errorMs + (record.errorMs ?? 0)))
+    return old;
   // An entry of version 0.11 or earlier has the ends only roughly, and not by node.
-  if (removal.records.every(({ kind }) => kind === "unread")) {
+  if (record.expiresAt === undefined && removal.records.every(({ kind }) => kind === "unread")) {
     const isFixed = key.exactExpiry !== undefined && isFixedEnd(expiresAt);
     return !isFixed && isOneOf(expiresAt, shown, errorMs + SAME_END_MS) ? old : null;
   }
-  // Without a reading of its own, the key must have the very end that another node showed.
+  // An unread node's earlier reading may be missing or out of date. Then the key needs the very end that another showed.
   const others = removal.records.flatMap((each) => (each.kind === "shown" ? (each.expiresAt ?? []) : []));
   const ends = others.filter((time) => !isFixedEnd(time));
   return record.kind === "unread" && isOneOf(expiresAt, ends, errorMs) ? old : null;
@@ -299,19 +303,19 @@ export interface MissedKeys {
   readonly isToken: boolean;
 }
 
-/** The keys of one age that have the value of the latest unfinished force-expire; undefined if there are none. */
-function findMissedKeys(keys: readonly ClassifiedKey[], age: "old" | "unknown"): MissedKeys | undefined {
-  const missed = keys.filter((key) => key.isRead && key.age === age && key.unfinished !== undefined);
+/** The keys of one age that have, or may have, the value of the latest unfinished force-expire; undefined if none. */
+function findMissedKeys(keys: readonly ClassifiedKey[], age: "old" | "unknown" | "unread"): MissedKeys | undefined {
+  const missed = keys.filter((key) => (key.isRead ? key.age : "unread") === age && key.unfinished !== undefined);
   const [removal] = listForceExpires(missed.flatMap(({ unfinished }) => unfinished ?? []));
   if (removal?.fingerprint == null) return undefined;
   const { fingerprint, at, tokenExpiresAt } = removal;
-  const nodes = missed.flatMap((key) => (key.fingerprint === fingerprint ? key.node : []));
+  const nodes = missed.flatMap((key) => (!key.isRead || key.fingerprint === fingerprint ? key.node : []));
   return { fingerprint, nodes, at, isToken: tokenExpiresAt !== undefined };
 }
 
 /** Adds what the console knows of the node to a reading. */
 export function completeKey(
-  key: Omit<ReadKey, "startedAt" | "writtenAt" | "rewrittenAt" | "foundAt" | "clockOffsetMs">,
+  key: Omit<ReadKey, "startedAt" | "writtenAt" | "rewrittenAt" | "foundAt" | "watchedSince" | "clockOffsetMs">,
   resource: string,
   context: ViewContext,
 ): ReadKey {
@@ -325,7 +329,8 @@ export function completeKey(
   const isOfPresentServer = times !== undefined && times.since > (findInterruptedAt?.(key.node) ?? now);
   const foundAt = times?.key && !isOfPresentServer ? times.since : Number.NEGATIVE_INFINITY;
   const nodeTime = findNodeTime?.(key.node, resource) ?? readAt + (clockOffsetMs?.(key.node) ?? 0);
-  return { ...key, startedAt, writtenAt, rewrittenAt, foundAt, clockOffsetMs: nodeTime - now };
+  const watchedSince = context.findWatchedSince?.(key.node) ?? Number.POSITIVE_INFINITY;
+  return { ...key, startedAt, writtenAt, rewrittenAt, foundAt, watchedSince, clockOffsetMs: nodeTime - now };
 }
 
 /** What a lock's facts say of the keys that force-expires have missed. */
@@ -367,15 +372,7 @@ export function gatherMissedKeys(
   return {
     missedKeys,
     unclearKeys: findMissedKeys(keys, "unknown"),
-    unreadKeys: findUnreadKeys(keys),
+    unreadKeys: findMissedKeys(keys, "unread"),
     isForceExpireUnfinished: missedKeys?.isToken === true && areAllOld,
   };
-}
-
-function findUnreadKeys(keys: readonly ClassifiedKey[]): MissedKeys | undefined {
-  const [removal] = listForceExpires(keys.flatMap(({ isRead, unfinished }) => (isRead ? [] : (unfinished ?? []))));
-  if (removal?.fingerprint == null) return undefined;
-  const { fingerprint, at, tokenExpiresAt } = removal;
-  const nodes = keys.flatMap((key) => (!key.isRead && key.unfinished !== undefined ? key.node : []));
-  return { fingerprint, nodes, at, isToken: tokenExpiresAt !== undefined };
 }

@@ -169,6 +169,12 @@ export function findRenewalTiming(hold: HoldRecord): RenewalTiming | null {
   return { lastAt, everyMs: intervalsMs[intervalsMs.length >> 1] ?? null, lateAt };
 }
 
+/** The time after a renewal at which the next one is late by the hold's shortest interval; 0 without two intervals. */
+export function findShortestLateMs(hold: HoldRecord): number {
+  const intervalsMs = listIntervals(hold);
+  return intervalsMs.length < 2 ? 0 : findLateMs(Math.min(...intervalsMs));
+}
+
 /** Whether the last of these intervals is clearly shorter than several earlier ones. */
 export function isEarly(intervalsMs: readonly number[]): boolean {
   const [earlierMs, lastMs] = [intervalsMs.slice(0, -1), intervalsMs.at(-1) ?? 0];

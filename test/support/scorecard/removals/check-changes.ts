@@ -10,13 +10,11 @@ import type { World } from "./world";
 /** A node compares expiry times with this tolerance. */
 const SAME_END_MS = 1;
 /** The console's readings of a TTL cannot tell ends apart that are this close. */
-const SIMILAR_END_MS = 1000;
+const SIMILAR_END_MS = 100;
 /** The console has read a tracked key within this time of a write. */
 const NOTICE_MS = 100;
 /** A holder that has stopped for this long is no longer called alive or renewing. */
 const DEAD_MS = 15_000;
-/** A renewal is late after the longest interval times this. */
-const LATE_FACTOR = 1.5;
 
 /** The only deletion of a later hold that docs/limits.md allows. */
 export const EXCEPTED_DELETION = "excepted deletion: the same value and end, which no watch has seen";
@@ -40,7 +38,7 @@ export function checkChanges(confirmation: Confirmation): void {
   score.count("confirmations");
   checkDeletions(confirmation);
   const removed = listShownKeys(preview).filter((key) => action.changed.some(({ hold }) => hold === key.hold));
-  if (!isFinishing) checkWarning(world, report, preview, removed);
+  if (!isFinishing) checkWarning(world, score, report, preview, removed);
   checkRefusal(confirmation);
   if (action.verb === "force-expire" && action.answer !== null && !isFinishing)
     world.truth.confirmed.push({ ...toTruePreview(preview), confirmedAt: action.until });
@@ -196,7 +194,13 @@ function wasSeenGone(
 }
 
 /** A preview of these keys must say so if one was written after a force-expire. */
-export function checkWarning(world: World, report: Report, preview: Exchange, keys: readonly TrueKey[]): void {
+export function checkWarning(
+  world: World,
+  score: Score,
+  report: Report,
+  preview: Exchange,
+  keys: readonly TrueKey[],
+): void {
   const { lock, from, answer } = preview;
   const earlier = world.truth.removals.filter((each) => each.lock === lock && each.at <= from);
   const successor = keys.find(
@@ -207,8 +211,9 @@ export function checkWarning(world: World, report: Report, preview: Exchange, ke
   );
   if (successor === undefined || answer?.situation === undefined) return;
   if (listStatements(answer.situation).some(({ kind }) => kind === "successor")) return;
-  if (!wasWatched(world, successor, preview) && hasTwin(world, lock, successor)) return;
-  report("missing warning", "a successor", successor);
+  if (!wasWatched(world, successor, preview) && hasTwin(world, lock, successor))
+    score.count("excepted statement: no warning of a successor with the same value and end, without a watch");
+  else report("missing warning", "a successor", successor);
 }
 
 /** Whether a later hold has the value and end of old keys, or a restored key may have a quorum with unread nodes. */
@@ -266,21 +271,13 @@ function checkRefusal({ world, score, report, preview, action, isFinishing, acce
   const stoppedAt = Math.max(writtenAt, ...shown.map(({ hold }) => truth.holders.get(hold)?.stoppedAt ?? 0));
   const isDead = stoppedAt < preview.from - DEAD_MS;
   const asked = preview.answer?.activeHolder;
-  if (isDead && asked !== undefined && !isFinishing) {
-    // A gap between two renewals that were seen counts as an interval, so the next one is late only after a longer time.
-    const gapsMs = [...truth.gaps, ...truth.partitions]
-      .filter(({ from, until }) => from < stoppedAt && shown.some(({ createdAt }) => createdAt < until))
-      .reduce((sum, { from, until }) => sum + until - from, 0);
-    if (asked.reason === "renewing" && stoppedAt > preview.from - DEAD_MS - LATE_FACTOR * gapsMs)
-      score.count("excepted statement: a dead holder still counts as renewing, after a gap");
-    else report("needless refusal", "a dead holder must be accepted", asked);
-  }
+  if (isDead && asked !== undefined && !isFinishing)
+    report("needless refusal", "a dead holder must be accepted", asked);
   if (acceptsActive) return;
   const { activeHolder } = (action.error?.details ?? {}) as Pick<Answer, "activeHolder">;
   if (!isDead && activeHolder?.reason === "alive") return;
-  const isLaterHold = shown.some(({ hold }) => truth.laterTargets.has(`${lock} ${hold}`));
   if (shown.every(isTaken)) score.count("unchanged keys that went at the first try");
-  else if (isFinishing && (isLaterHold || mayHaveLaterTwin(world, action, shown)))
+  else if (isFinishing && mayHaveLaterTwin(world, action, shown))
     score.count("excepted refusal: a later hold may have the same value and end");
   else refuse(isFinishing ? "unchanged old keys" : "unchanged keys");
 }

@@ -205,7 +205,7 @@ class Player {
     const [previewer] = ROUTES[this.#script.route];
     const preview = await this.#send(previewer, { fingerprint: newest.fingerprint, reason: "again", dryRun: true });
     this.#check(preview);
-    checkWarning(this.world, this.#report, preview, listShownKeys(preview));
+    checkWarning(this.world, this.#score, this.#report, preview, listShownKeys(preview));
   }
 
   #check(exchange: Exchange): void {

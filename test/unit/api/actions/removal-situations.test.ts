@@ -201,3 +201,22 @@ test.each([LOCK, "report"].flatMap((name) => [VALUES[0][0], "locked"].map((value
     }
   },
 );
+
+test("a hand-written lock that looks like a BullMQ job's goes on the operator's word", async () => {
+  const [name, value] = ["shop:eu:report:lock", `${VALUES[0][0].replaceAll("-", "")}:4711`];
+  const masters = fakeMasters(1);
+  const [master] = masters as [FakeMaster];
+  const context = contextOver(masters);
+  const act = (resource: string, body: object) =>
+    forceExpire.run(
+      inputOf({ resource }, { fingerprint: fingerprintOf(value), reason: "ended", dryRun: false, ...body } as never),
+      context,
+    );
+  for (const each of [name, "bull:mail:17:lock"]) master.put(each, value, TTL_MS);
+  const { holdId, mayBeData } = await act(name, { dryRun: true });
+  expect(mayBeData?.text).toContain("BullMQ");
+  await expect(act(name, { holdId })).rejects.toThrow("--is-lock");
+  expect((await act(name, { holdId, isLock: true })).outcome).toBe("expired");
+  await expect(act("bull:mail:17:lock", { expiry: "any", isLock: true })).rejects.toThrow("the queue's own tooling");
+  await context.cluster.inventory.stop();
+});
