@@ -38,6 +38,17 @@ const USUAL = {
 
 /** The races that real servers or pairs of events have shown. */
 const KNOWN_RACES: Record<string, Partial<Script> & Pick<Script, "events">> = {
+  "a late reply to a Finish, beside a successor with a similar end": {
+    nodeCount: 3,
+    start: "missed",
+    route: "console, then direct",
+    value: "worker",
+    ttl: "mixed",
+    events: [
+      ["b preview read 1", "handover"],
+      ["c finish read 1", "late reply"],
+    ],
+  },
   "two confirmations leave together": {
     ttl: "none",
     events: [["a confirmation read 1", "second confirmation"]],

@@ -29,7 +29,7 @@ function listOldNodes(entries: readonly AuditEntry[], ends: readonly (number | n
   const removals = addLostOutcomes(entries).flatMap((entry) => readAction(entry, 0)?.tokenRemoval ?? []);
   const keys = NODES.map((node, index) => {
     const end = ends[index] ?? null;
-    const past = { startedAt: NEVER, writtenAt, rewrittenAt: NEVER, foundAt: NEVER };
+    const past = { startedAt: NEVER, writtenAt, rewrittenAt: NEVER, foundAt: NEVER, watchedSince: NEVER };
     const key = { fingerprint: end === null ? null : "f", expiresAt: end ?? 0, exactExpiry: end };
     return { node, isRead: true, errorMs: 0, clockOffsetMs: 0, hasClientTag: false, ...key, ...past };
   });

@@ -170,6 +170,7 @@ test.each(["cde", "cd"])(
       dataWarning: null,
       isOneServer: false,
       isMarker: false,
+      isConsoleLock: false,
       nodes: keys as never,
       ages: { forceExpires: [], now: 0 } as never,
     });

@@ -239,9 +239,7 @@ function mayBeLaterHold(
   keys: readonly ReadKey[],
   own: readonly TokenRemoval[],
 ): boolean {
-  const isAlike = ({ fingerprint, expiresAt, errorMs }: ReadKey): boolean =>
-    fingerprint === key.fingerprint && Math.abs(expiresAt - key.expiresAt) <= errorMs + key.errorMs + SAME_END_MS;
-  const alike = keys.filter(isAlike);
+  const alike = keys.filter((other) => other.fingerprint === key.fingerprint && mayHaveSameEnd(key, other));
   const since = own.filter(({ at }) => at >= removal.at);
   const isLater = (other: ReadKey): boolean =>
     (isMissed(findResult(removal, other.node)) && findRecord(removal, other.node)?.kind === "spared") ||
@@ -249,6 +247,13 @@ function mayBeLaterHold(
   if (alike.some(isLater)) return true;
   const isBack = alike.some(({ node }) => since.some((each) => isCleared(findResult(each, node))));
   return isBack && alike.length + keys.filter(({ isRead }) => !isRead).length >= quorumOf(keys.length);
+}
+
+function mayHaveSameEnd(one: ReadKey, other: ReadKey): boolean {
+  if (!isOneOf(one.expiresAt, [other.expiresAt], one.errorMs + other.errorMs + SAME_END_MS)) return false;
+  if (one.exactExpiry == null || other.exactExpiry == null) return true;
+  // A late reply blurs a TTL, but not an expiry time. That differs by the nodes' clocks, unless the client named it.
+  return isOneOf(one.exactExpiry - other.exactExpiry, [0, one.clockOffsetMs - other.clockOffsetMs], SAME_END_MS);
 }
 
 /**
