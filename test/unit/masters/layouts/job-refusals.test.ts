@@ -15,8 +15,10 @@ function findRefusal(key: string, value: string | null = null, hasExpiry = true)
   return release?.kind === "refused" ? release.reason : undefined;
 }
 
-test("the job lock of BullMQ's Python worker is refused under any prefix", () => {
-  expect(findRefusal("{shop}:mail:17:lock", `${HEX}:3`)).toContain("runs it a second time");
+test("the job lock of BullMQ's Python worker is refused outright only under the default prefix", () => {
+  expect(findRefusal("bull:mail:17:lock", `${HEX}:3`)).toContain("runs it a second time");
+  // A removal refuses this one too, unless the operator says that it is a lock.
+  expect(findRefusal("{shop}:mail:17:lock", `${HEX}:3`)).toBeUndefined();
 });
 
 test.each([
