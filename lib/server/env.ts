@@ -77,3 +77,8 @@ export function readTraceEnv(): ReturnType<typeof readTraceSettings> {
 export function isBuilding(): boolean {
   return process.env.NEXT_PHASE === "phase-production-build";
 }
+
+/** The options of this Node.js process. Later ones override earlier ones. */
+export function readNodeFlags(): string {
+  return [process.env.NODE_OPTIONS, ...process.execArgv].join(" ");
+}

@@ -160,6 +160,7 @@ export function startMeasuring(parts: MeasuringParts): Measuring {
     parts.store.onAvailable(flush),
   ];
   let [collections, collectedAt] = [0, clock.now()];
+  let isLimitLogged = false;
   const collectHolds = (isLast = false): void => {
     const changes = parts.inventory.record.takeHolds(isLast);
     for (const { hold, isNotable } of changes.stored) if (isNotable) measurements.addHold(hold);
@@ -168,9 +169,11 @@ export function startMeasuring(parts: MeasuringParts): Measuring {
     const observedMs = Math.round(Math.min(BUCKET_MS, clock.now() - collectedAt - unobservedMs));
     if (gap?.from !== gapNotedFrom) measure();
     collectedAt = clock.now();
-    const isPolled = parts.inventory.progress
-      .scan()
-      .nodes.some(({ mode, state }) => mode === "polling" && state === "complete");
+    const { nodes } = parts.inventory.progress.scan();
+    const isPolled = nodes.some(({ mode, state }) => mode === "polling" && state === "complete");
+    const limited = nodes.find(({ problem }) => problem === "limit");
+    if (limited && !isLimitLogged) log("warn", `The list of locks is incomplete: ${limited.reason}.`);
+    isLimitLogged ||= limited !== undefined;
     parts.recorder.add(changes, wallClock(), { observedMs, polledMs: isPolled ? observedMs : 0 });
     limitHeapGrowth();
     collections += 1;

@@ -3,7 +3,7 @@ import { type IsRetired, isExpectedOverlap, isPossibleOverlap } from "@/lib/cont
 import type { Clocks } from "@/lib/engine/core";
 import { IncidentLog, Inventory, type Scheduler } from "@/lib/locks";
 import type { ClusterRuntime } from "./cluster";
-import type { ClusterConfig, Config } from "./env";
+import { type ClusterConfig, type Config, readNodeFlags } from "./env";
 import { log } from "./telemetry/log";
 
 type InventoryParts = Pick<ClusterRuntime, "masters" | "embedded" | "holdings" | "incidents" | "layouts" | "rules"> & {
@@ -13,17 +13,25 @@ type InventoryParts = Pick<ClusterRuntime, "masters" | "embedded" | "holdings" |
   readonly isRetired: IsRetired;
 };
 
-/** Heap that a busy console keeps without any lock, plus 48 MB for V8's young generation. */
-const BASE_BYTES = (160 + 48) * 2 ** 20;
+/** Heap that a busy console keeps without any lock. */
+const BASE_MB = 160;
+/** V8's heap limit includes up to this much for new objects, depending on the machine's memory. */
+const YOUNG_MB_MAX = 96;
 /** The part of the remaining heap that the locks of all clusters may take. Requests and garbage need the rest. */
 const LOCKS_SHARE = 0.6;
-const LOCKS_BYTES_MIN = 8 * 2 ** 20;
+const LOCKS_MB_MIN = 8;
+
+/** The heap that the locks of all clusters may take. @param flags of Node.js, of which the last one counts */
+export function computeLocksBytes(flags: string, heapLimitBytes: number): number {
+  const given = [...flags.matchAll(/--max[-_]old[-_]space[-_]size=(\d+)/g)].at(-1)?.[1];
+  const oldSpaceMb = Number(given) || heapLimitBytes / 2 ** 20 - YOUNG_MB_MAX;
+  return Math.max(LOCKS_MB_MIN, LOCKS_SHARE * (oldSpaceMb - BASE_MB)) * 2 ** 20;
+}
 
 /** The list of locks on the masters. */
 export function inventoryOf(config: ClusterConfig, clocks: Clocks, parts: InventoryParts): Inventory {
-  const locksBytes = Math.max(LOCKS_BYTES_MIN, LOCKS_SHARE * (getHeapStatistics().heap_size_limit - BASE_BYTES));
   return new Inventory({
-    memoryBytes: locksBytes / config.clusterCount,
+    memoryBytes: computeLocksBytes(readNodeFlags(), getHeapStatistics().heap_size_limit) / config.clusterCount,
     masters: parts.masters,
     ...clocks,
     scheduler: parts.scheduler,

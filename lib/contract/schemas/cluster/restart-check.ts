@@ -30,7 +30,9 @@ const restartCheckSchema = z
       .number()
       .int()
       .nonnegative()
-      .describe("Number of locks that would be lost with the node's data, including those hidden from the caller."),
+      .describe(
+        "Number of known locks that would be lost with the node's data, including those hidden from the caller.",
+      ),
     locks: z.array(dependentLockSchema).describe("Up to ten of those locks, the longest TTL first."),
   })
   .meta({ title: "RestartCheck" });

@@ -47,7 +47,7 @@ const NAMED_ROOM = 0.4;
  * The fraction of the memory budget, used by all rows together, at which a rank gets no more rows. The rest is reserved
  * for keys that are more certainly locks.
  */
-export const MEMORY_SHARE_MAX: Readonly<Record<Rank, number>> = {
+const MEMORY_SHARE_MAX: Readonly<Record<Rank, number>> = {
   lock: 1,
   pending: 0.9,
   tagged: 0.7,
@@ -160,8 +160,9 @@ export class Admission {
    * is incomplete, so it gets only the keys that had a rank but no room.
    */
   #drop(resource: string, key: KeyExpiry, node: number, reason: DropReason): void {
-    const { leftOut, dropped } = this.#setup.table;
-    if (reason !== "data") leftOut[node]?.note(reason, key.sentAt);
+    const { leftOut, dropped, memoryUsed, ranks, rowsMax } = this.#setup.table;
+    const mayGrow = ranks.lock < rowsMax * RECOGNISED_ROOM;
+    if (reason !== "data") leftOut[node]?.note(reason, key.sentAt, mayGrow && memoryUsed >= MEMORY_SHARE_MAX[reason]);
     dropped[node]?.note(resource, key, reason);
   }
 

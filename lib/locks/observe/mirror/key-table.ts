@@ -246,16 +246,17 @@ function hashPrefix(name: string): number {
 
 /** The most overlong names that are counted. */
 const LONG_NAMES_MAX = 10_000;
+const LOCK_RANKS: readonly Rank[] = ["lock", "pending", "tagged"];
 
 /** Keys of one node that may be locks and were not stored. */
 export class OmittedKeys {
-  /** When a key of each rank last found no room, monotonic milliseconds. */
-  readonly #ranks = new Map<Rank, number>();
+  /** When a key of each rank last found no room (monotonic milliseconds), and whether more memory would have helped. */
+  readonly #ranks = new Map<Rank, { readonly at: number; readonly lacksMemory: boolean }>();
   /** When each name that is too long to be listed was last read, by its fingerprint. */
   readonly #longNames = new Map<string, number>();
 
-  note(rank: Rank, at: number): void {
-    this.#ranks.set(rank, Math.max(at, this.#ranks.get(rank) ?? at));
+  note(rank: Rank, at: number, lacksMemory: boolean): void {
+    this.#ranks.set(rank, { at: Math.max(at, this.#ranks.get(rank)?.at ?? at), lacksMemory });
   }
 
   /** @param at null when the key is gone, or is not a lock */
@@ -267,7 +268,7 @@ export class OmittedKeys {
 
   /** A complete scan that began then has ended, so earlier notes no longer apply. */
   finishScan(startedAt: number): void {
-    for (const [rank, at] of this.#ranks) if (at < startedAt) this.#ranks.delete(rank);
+    for (const [rank, { at }] of this.#ranks) if (at < startedAt) this.#ranks.delete(rank);
     for (const [id, at] of this.#longNames) if (at < startedAt) this.#longNames.delete(id);
   }
 
@@ -276,7 +277,12 @@ export class OmittedKeys {
   }
 
   get hasLocks(): boolean {
-    return this.#ranks.has("lock") || this.#ranks.has("pending") || this.#ranks.has("tagged");
+    return LOCK_RANKS.some((rank) => this.#ranks.has(rank));
+  }
+
+  /** Whether more memory would list more locks or, if none is missing, more possible locks. */
+  get lacksMemory(): boolean {
+    return (this.hasLocks ? LOCK_RANKS : [...this.#ranks.keys()]).some((rank) => this.#ranks.get(rank)?.lacksMemory);
   }
 
   get longNames(): number {

@@ -1,7 +1,7 @@
 import type { Scan } from "@/lib/contract";
 import type { Fault } from "@/lib/engine/core";
 import { NAME_LENGTH_MAX } from "@/lib/masters/layouts";
-import { MEMORY_SHARE_MAX, POSSIBLE_ROOM } from "./admission";
+import { POSSIBLE_ROOM } from "./admission";
 import type { KeyTable, OmittedKeys } from "./key-table";
 
 /** Why keys of a node are missing in the list. */
@@ -33,7 +33,7 @@ export function findTableGap(table: KeyTable, nodeIndex: number, leftOut: Omitte
     return { problem: "forbidden", reason: `no permission to read ${keys}; ${step}` };
   }
   const reasons: string[] = [];
-  if (leftOut.isAny && table.memoryUsed >= MEMORY_SHARE_MAX.possible) {
+  if (leftOut.lacksMemory) {
     const step = "raise --max-old-space-size in NODE_OPTIONS, or narrow REDLOCK_KEY_PATTERNS";
     reasons.push(`the console has too little memory to list all ${leftOut.hasLocks ? "" : "possible "}locks; ${step}`);
   } else if (leftOut.hasLocks)

@@ -47,7 +47,7 @@ export function judgeRestart(facts: RestartFacts): RestartCheck {
   const obstacles = [
     ...listQuorumObstacles(cluster, node),
     ...replicas.flatMap(({ obstacle }) => obstacle ?? []),
-    ...(lockCount === 0 ? [] : [describeLocks(name, lockCount)]),
+    ...(lockCount === 0 ? [] : [describeLocks(facts, name)]),
   ];
   const doubts = [
     ...facts.unread,
@@ -122,8 +122,9 @@ function isPromotable({ role, isNeverPromoted }: Server): boolean {
   return role === "replica" && !isNeverPromoted;
 }
 
-function describeLocks(name: string, count: number): string {
-  return `If ${name} loses its data, ${countOf(count, "lock")} ${count === 1 ? "is" : "are"} lost.`;
+function describeLocks({ lockCount, unread }: RestartFacts, name: string): string {
+  const locks = `${unread.length > 0 ? "at least " : ""}${countOf(lockCount, "lock")}`;
+  return `If ${name} loses its data, ${locks} ${lockCount === 1 ? "is" : "are"} lost.`;
 }
 
 function describeYes({ cluster, node, keepsData }: RestartFacts, name: string): string {

@@ -154,6 +154,16 @@ describe("where more keys match than are kept", () => {
     for (const { id } of masters) expect(inventory.progress.lacksOnlyPossibleLocks(id)).toBe(false);
   });
 
+  test.for([
+    ["memory is full", { memoryBytes: 10_000 }, /^the console has too little memory/],
+    ["the list is full, and memory nearly", { rowsMax: 5, memoryBytes: 23_000 }, /^more than 5 keys match/],
+  ] as const)("the advice when %s", async ([, limits, reason]) => {
+    inventory = inventoryOf(limits);
+    setInOrders();
+    await inventory.start();
+    for (const node of (await inventory.list(EVERYTHING)).scan.nodes) expect(node.reason).toMatch(reason);
+  });
+
   test("a lock for which there is room now is asked of every node", async () => {
     inventory = inventoryOf({ rowsMax: 5 });
     setInOrders();
