@@ -77,15 +77,16 @@ export async function runEndpoint<C extends Context>(
   )
     throw new AppError("invalid_request", "This name has a masked session ID. Open the lock, and use its real name.");
   const { person } = context.caller;
+  const asked = endpoint.method === "GET" ? unmaskNames(input, context) : input;
+  const about = [asked.params, asked.query];
   try {
-    const asked = endpoint.method === "GET" ? unmaskNames(input, context) : input;
     const answer = await outsideRequest.runInAsyncScope(() => endpoint.run(asked, context));
-    return endpoint.isOfConsole === true ? answer : maskSessionsFor(person, answer);
+    return endpoint.isOfConsole === true ? answer : maskSessionsFor(person, answer, about);
   } catch (cause) {
     if (isDatabaseFailure(cause)) throw new AppError("record_unavailable", cause.message, { cause });
     if (!AppError.is(cause)) throw cause;
     const said = { message: cause.message, details: cause.details };
-    const shown = maskSessionsFor(person, said);
+    const shown = maskSessionsFor(person, said, about);
     throw shown === said ? cause : new AppError(cause.code, shown.message, { details: shown.details });
   }
 }

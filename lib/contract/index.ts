@@ -31,6 +31,7 @@ export * from "./logic/names/family";
 export { hasCredentials, maskRandomParts } from "./logic/names/holder-name";
 export * from "./logic/names/readable-key";
 export * from "./logic/names/resource-id";
+export * from "./logic/names/session-formats";
 export * from "./logic/search/exact-name";
 export * from "./logic/search/holder-search";
 export * from "./logic/search/list-view";

@@ -1,7 +1,7 @@
 // What the rest of the console uses of lib/locks. README.md explains the inside.
 
 export { hashKeyName } from "./common/hash-key-name";
-export { isMaskedName, maskSessions, maskSessionsFor, maskSessionsIn } from "./common/mask-sessions";
+export { isMaskedName, maskFamilyHolder, maskSessions, maskSessionsFor } from "./common/mask-sessions";
 export { Scheduler, SLICE_MS } from "./common/scheduler";
 export { boundValidityMs } from "./diagnose/assess/actions";
 export { explainFairQueue, PAUSE_ATTEMPTS, workEnded, workStopped } from "./diagnose/assess/phrases";

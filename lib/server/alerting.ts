@@ -3,7 +3,7 @@ import { Alerts, type Facts, listAlertingIssues, measureStep, readClockOffset } 
 import { type ClusterSummary, type DoubleHolder, type IsRetired, setBounded } from "@/lib/contract";
 import type { Clocks } from "@/lib/engine/core";
 import { identifyDatabase } from "@/lib/history";
-import { maskSessionsIn } from "@/lib/locks";
+import { maskSessions } from "@/lib/locks";
 import type { ClusterRuntime } from "./cluster";
 import type { ClusterConfig } from "./env";
 import { createOutboundFetch } from "./outbound-fetch";
@@ -55,7 +55,7 @@ export function alertsOf(config: ClusterConfig, parts: AlertingParts): Alerts {
         },
     webhooks: alerts,
     frame: { cluster: label, linkTo },
-    mask: maskSessionsIn,
+    mask: maskSessions,
     fetch: createOutboundFetch(config),
     onResendFailure: (webhook, reason) =>
       log("warn", "Cannot re-send firing alerts to Alertmanager.", { cluster: id, webhook, reason }),

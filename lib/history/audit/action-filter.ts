@@ -77,10 +77,11 @@ function hasWord(build: Build, word: string, hidesKeys: boolean): Expression<Sql
   const isInName = (column: string) =>
     hidesKeys ? build.and([isIn(column), build.not(mayNameSession(column))]) : isIn(column);
   const others = build.selectFrom("action_resources").select("action_seq").where(isInName("resource"));
+  const isAboutSession = build.or(["target", "details"].map(mayNameSession));
   return build.or([
     ...["person", "outcome"].map((column) => isIn(column)),
     // The reason of an action on a session's lock may have the bare ID.
-    hidesKeys ? build.and([isInName("reason"), build.not(mayNameSession("target"))]) : isIn("reason"),
+    hidesKeys ? build.and([isInName("reason"), build.not(isAboutSession)]) : isIn("reason"),
     hidesKeys ? build.and([isInName("target"), build("action", "not in", PATTERN_ACTIONS)]) : isIn("target"),
     // `force-expire`, as the pages write it, is `lock.force_expired`.
     isIn("action", pattern.replaceAll("-", "\\_")),

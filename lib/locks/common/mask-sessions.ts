@@ -2,7 +2,15 @@
 // hash in its place, so that names stay distinct: `PHPREDIS_SESSION:hidden-3f2a9c1b77d0_LOCK`.
 
 import { hash } from "node:crypto";
-import { codedIdOf, maySeeEveryKey, maySeeKey, type Reader, resourceIdOf, resourceOfId } from "@/lib/contract";
+import {
+  codedIdOf,
+  maySeeEveryKey,
+  maySeeKey,
+  type Reader,
+  replaceSessionIds,
+  resourceIdOf,
+  resourceOfId,
+} from "@/lib/contract";
 import { isScrambled } from "@/lib/masters/layouts";
 
 /** Spares most text the work. `~` begins an ID in base64url. */
@@ -12,7 +20,7 @@ const SESSION_WORD = /(?:(?<![A-Za-z])|%3A|PHP|php|J)(?:sess|SESS|sid:|SID:)|Ses
 /** phpredis appends `_LOCK` to a session's ID, whatever prefix is configured. */
 const PHP_SESSION_LOCK = /[A-Za-z\d,-]{22}_LOCK(?![A-Za-z\d])/;
 const UUID = /[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}/i;
-const RANDOM_LENGTH_MIN = 16;
+const ID_LENGTH_MIN = 16;
 /** The characters of session IDs. A run can include words of the name, as in `session_lock_ID`. */
 const RUN = /[\w+,-]{16,}/g;
 const LEADING_WORDS = /^(?:(?:[A-Z]?[a-z]{2,15}|[A-Z]{2,15})?[_-]){0,12}/;
@@ -22,88 +30,107 @@ const MASKED = /hidden-[\da-f]{12}/;
 /** A lock's ID, alone or in a link. */
 const ID_OR_LINK = /^(.*\/locks\/)?([\w.~!*'()%-]+)(\?.*)?$/;
 
+/** These identify another lock, or must come back unchanged, so they keep an ID that only a session's name reveals. */
+const IDENTIFIERS: ReadonlySet<string> = new Set(["id", "ids", "pathId", "resource", "target", "removed", "page"]);
+/** A cursor is opaque. A runbook's address is an admin's, and names no lock. */
+const NEVER_MASKED: ReadonlySet<string> = new Set(["nextCursor", "runbookUrl"]);
+
 type MaySee = (name: string) => boolean;
+type Hide = (id: string) => string;
 
 /**
- * Masks the session IDs in a name, a lock's ID, a link or a sentence.
+ * Masks session IDs in plain data: first in names, lock IDs and links, and then the same IDs in every other text, such
+ * as a note or a label. Parts without one keep their identity.
  *
+ * @param about the names of locks that the data is about, in case it does not have them
  * @param maySee accepts the names that stay readable
  */
-export function maskSessions(text: string, maySee: MaySee = () => false): string {
-  if (!MAY_NAME_SESSION.test(text)) return text;
-  const masked = text.replace(/\S{20,}/g, (word) => maskWord(word, maySee));
-  if (masked === text) return text;
-  // The same ID may also stand alone.
-  return masked.replace(RUN, (run) => {
-    const { core } = findCore(run);
-    return masked.includes(hideId(core)) ? run.replace(core, hideId(core)) : run;
-  });
+export function maskSessions<Data>(data: Data, about: readonly unknown[] = [], maySee: MaySee = () => false): Data {
+  /** The masks by the first characters of their IDs, which also finds an ID that was truncated. */
+  const found = new Map<string, string>();
+  const hide = (id: string): string => {
+    if (MASKED.test(id)) return id;
+    const hidden = `hidden-${hash("sha256", id).slice(0, 12)}`;
+    for (const form of [encodeURIComponent(id), findCore(id).core, id]) found.set(form.slice(0, ID_LENGTH_MIN), hidden);
+    return hidden;
+  };
+  const maskNames = (text: string): string =>
+    MAY_NAME_SESSION.test(text) ? text.replace(/\S{20,}/g, (word) => maskWord(word, maySee, hide)) : text;
+  mapTexts(about, maskNames);
+  const masked = mapTexts(data, maskNames);
+  if (found.size === 0) return masked;
+  return mapTexts(masked, (text, field) => (IDENTIFIERS.has(field) ? text : maskKnownIds(text, found)));
 }
 
-function maskWord(word: string, maySee: MaySee): string {
+function maskWord(word: string, maySee: MaySee, hide: Hide): string {
   const [, path = "", id = "", query = ""] = ID_OR_LINK.exec(word) ?? [];
   const name = /^~|%/.test(id) ? resourceOfId(id) : null;
-  if (name === null) return maskName(word, maySee);
-  const masked = name.replace(/\S+/g, (part) => maskName(part, maySee));
+  if (name === null) return maskName(word, maySee, hide);
+  const masked = name.replace(/\S+/g, (part) => maskName(part, maySee, hide));
   if (masked === name) return word;
   return path + (id.startsWith("~") ? codedIdOf(masked) : resourceIdOf(masked)) + query;
 }
 
-function maskName(name: string, maySee: MaySee): string {
+function maskName(name: string, maySee: MaySee, hide: Hide): string {
+  if (maySee(name)) return name;
+  const masked = replaceSessionIds(name, hide);
   const isSession = SESSION_WORD.test(name) || (PHP_SESSION_LOCK.test(name) && !UUID.test(name));
-  return isSession && !maySee(name) ? name.replace(RUN, maskRun) : name;
+  if (!isSession) return masked;
+  return masked.replace(RUN, (run) => {
+    const { start, core } = findCore(run);
+    const isRandom = UUID.test(core) || isScrambled(core) || (/[a-z\d]{12}/i.test(core) && !WORDS.test(core));
+    if (core.length < ID_LENGTH_MIN || !isRandom || MASKED.test(run)) return run;
+    return run.slice(0, start) + hide(core) + run.slice(start + core.length);
+  });
 }
 
-function maskRun(run: string): string {
-  if (MASKED.test(run)) return run;
-  const { start, core } = findCore(run);
-  const isRandom = UUID.test(core) || isScrambled(core) || (/[a-z\d]{12}/i.test(core) && !WORDS.test(core));
-  if (core.length < RANDOM_LENGTH_MIN || !isRandom) return run;
-  return `${run.slice(0, start)}${hideId(core)}${run.slice(start + core.length)}`;
+/** Masks from the start of an ID to the end of its run, since several IDs may begin alike. */
+function maskKnownIds(text: string, found: ReadonlyMap<string, string>): string {
+  return text.replace(/[\w+/=,%-]{15,}[\w+/=%-]/g, (run) => {
+    for (let start = 0; start + ID_LENGTH_MIN <= run.length; start += 1) {
+      const hidden = found.get(run.slice(start, start + ID_LENGTH_MIN));
+      if (hidden !== undefined) return run.slice(0, start) + hidden;
+    }
+    return run;
+  });
 }
 
 /** A run without the words around it. */
 function findCore(run: string): { readonly start: number; readonly core: string } {
   const start = LEADING_WORDS.exec(run)?.[0].length ?? 0;
-  return { start, core: run.slice(start).replace(TRAILING_WORDS, "") };
+  const core = run.slice(start).replace(TRAILING_WORDS, "");
+  // A group of a UUID can have only letters.
+  const uuid = UUID.test(core) ? null : UUID.exec(run);
+  return uuid === null ? { start, core } : { start: uuid.index, core: uuid[0] };
 }
 
-function hideId(id: string): string {
-  return `hidden-${hash("sha256", id).slice(0, 12)}`;
-}
-
-/** `maskSessions` for every text in plain data. Parts without a session's name keep their identity. */
-export function maskSessionsIn<Data>(data: Data, maySee?: MaySee): Data {
-  if (typeof data === "string") return maskSessions(data, maySee) as Data;
+function mapTexts<Data>(data: Data, change: (text: string, field: string) => string, field = ""): Data {
+  if (typeof data === "string") return NEVER_MASKED.has(field) ? data : (change(data, field) as Data);
   if (typeof data !== "object" || data === null) return data;
   if (Array.isArray(data)) {
-    const items = data.map((item: unknown) => maskSessionsIn(item, maySee));
+    const items = data.map((item: unknown) => mapTexts(item, change, field));
     return items.every((item, index) => item === data[index]) ? data : (items as Data);
   }
   if (Object.getPrototypeOf(data) !== Object.prototype) return data;
-  let result = withoutBareIds(data, maySee);
-  for (const [field, value] of Object.entries(result)) {
-    // A cursor is opaque, and must come back unchanged. A runbook's address is an admin's, and names no lock.
-    const masked: unknown = field === "nextCursor" || field === "runbookUrl" ? value : maskSessionsIn(value, maySee);
-    if (!Object.is(masked, value)) result = { ...result, [field]: masked };
+  let result = data;
+  for (const [name, value] of Object.entries(data)) {
+    const changed: unknown = mapTexts(value, change, name);
+    if (!Object.is(changed, value)) result = { ...result, [name]: changed };
   }
   return result;
 }
 
-/** Masks the ID of an action's target in its other texts too, such as the reason, where no word shows what it is. */
-function withoutBareIds<Data extends object>(data: Data, maySee?: MaySee): Data {
-  const { target, resource = target } = data as { readonly target?: unknown; readonly resource?: unknown };
-  if (typeof resource !== "string" || maskSessions(resource, maySee) === resource) return data;
-  const ids = (resource.match(RUN) ?? []).flatMap((run) => (maskRun(run) === run ? [] : findCore(run).core));
-  const hide = (_: string, value: unknown): unknown =>
-    typeof value === "string" ? ids.reduce((text, id) => text.replaceAll(id, hideId(id)), value) : value;
-  return JSON.parse(JSON.stringify(data, hide));
+/** Data as one reader may see it. */
+export function maskSessionsFor<Data>(reader: Reader | undefined, data: Data, about?: readonly unknown[]): Data {
+  if (reader === undefined || maySeeEveryKey(reader)) return data;
+  return maskSessions(data, about, (name) => maySeeKey(reader, name));
 }
 
-/** Data as one reader may see it. */
-export function maskSessionsFor<Data>(reader: Reader | undefined, data: Data): Data {
-  if (reader === undefined || maySeeEveryKey(reader)) return data;
-  return maskSessionsIn(data, (name) => maySeeKey(reader, name));
+/** A holder's name in statistics. These have no lock's name, so in a family of sessions any random part may be an ID. */
+export function maskFamilyHolder(reader: Reader, family: string, name: string): string {
+  if (!SESSION_WORD.test(family) && !family.includes("*_LOCK")) return name;
+  const possibleNames = name.match(/[\w+/=,-]{16,}/g)?.map((run) => `sess:${run}`);
+  return maskSessionsFor(reader, name, possibleNames);
 }
 
 export function isMaskedName(name: string): boolean {

@@ -45,6 +45,12 @@ export class KnownNames {
     return name;
   }
 
+  /** Masks the IDs of all listed sessions in a text that is about no particular lock. */
+  maskListedSessions(text: string | null): string | null {
+    if (text === null || !/\S{16}/.test(text)) return text;
+    return maskSessions(text, [...this.#store.rows.all.keys()]);
+  }
+
   /**
    * Whether this lock is confirmed by the proof `cycles`: its name was taken and deleted again and again. For a name
    * that is not listed: whether that proof would confirm it if it were held.

@@ -78,7 +78,10 @@ export const addSilence = endpoint("POST /alerts/mutes", {
   body: silenceBodySchema,
   answer: alertListSchema,
   async run({ body }, context: ActionContext) {
-    const { until, node = null, reason = null } = body;
+    const { until, node = null } = body;
+    // Other silences do not store their locks, so a session's ID could not be recognized later.
+    const text = body.reason ?? null;
+    const reason = body.resource === undefined ? context.cluster.inventory.names.maskListedSessions(text) : text;
     const cause = body.cause ?? encodeLockScope(body);
     const scope = decodeLockScope(cause);
     checkScope(cause, context.caller);

@@ -50,7 +50,7 @@ import {
   readReruns,
   readStats,
 } from "@/lib/history";
-import { maskSessionsFor } from "@/lib/locks";
+import { maskFamilyHolder, maskSessionsFor } from "@/lib/locks";
 import { type ActionContext, type ConsoleContext, keyFilterOf, share } from "../context";
 import { lockParamsSchema } from "../input";
 import { findUndo } from "../removal/undo";
@@ -175,11 +175,12 @@ export const listStats = endpoint("GET /stats", {
 });
 
 /** Holders whose masked names are equal become one. */
-function showStoredHolders(stats: PatternStats, { cluster: { inventory } }: ActionContext): PatternStats {
+function showStoredHolders(stats: PatternStats, { cluster: { inventory }, caller }: ActionContext): PatternStats {
   const byName = Map.groupBy(stats.holders, ({ name }) => inventory.names.showStoredName(stats.pattern, name));
   const holders = [...byName].flatMap(([name, own]) => {
     const sum = (field: "holds" | "heldMs"): number => own.reduce((total, each) => total + (each[field] ?? 0), 0);
-    return name === null ? [] : { name, holds: sum("holds"), heldMs: sum("heldMs") };
+    if (name === null) return [];
+    return { name: maskFamilyHolder(caller.person, stats.pattern, name), holds: sum("holds"), heldMs: sum("heldMs") };
   });
   return { ...stats, holders };
 }

@@ -15,6 +15,7 @@ import {
 } from "@/lib/contract";
 import { withLinkedSignal } from "@/lib/engine/core";
 import { fingerprintOfBytes } from "@/lib/engine/redis";
+import { maskSessions } from "@/lib/locks";
 import { type Master, toKeySample } from "@/lib/masters";
 import type { ActionContext } from "../context";
 import {
@@ -208,10 +209,12 @@ async function actOnEach<Answer extends Changed>(
     return { items: [] };
   }
   checkSize(body.items, context);
+  // Each lock keeps the reason, and could not recognize the session ID of another in it.
+  const reason = items.length > 1 ? maskSessions(body.reason, items) : body.reason;
   const stopped = new AbortController();
   underWay.set(stopped, { id, masters });
   const done = await withLinkedSignal([signal, stopped.signal], (acting) =>
-    actOnPermitted({ body: { ...body, items }, signal: acting }, context, verb),
+    actOnPermitted({ body: { ...body, items, reason }, signal: acting }, context, verb),
   ).finally(() => underWay.delete(stopped));
   const error = { code: "forbidden", message: "You do not have permission to change this lock." };
   const results = new Map(items.map((item, index) => [item, done.items[index]]));

@@ -1,6 +1,7 @@
 // A family is a name with its varying parts masked: `order:42:lock` is one of `order:*:lock`. A name without such a part is its own family.
 
 import * as z from "zod";
+import { replaceSessionIds } from "./session-formats";
 
 /** A UUID, a number, or a longer word with a digit. `v2`, `2fa` and `oauth2` are names. */
 const ID =
@@ -29,7 +30,7 @@ const LENGTH_MAX = 200;
 
 /** Masks what is an ID by its form. */
 export function maskIds(name: string): string {
-  let masked = shorten(name, 4 * LENGTH_MAX);
+  let masked = replaceSessionIds(shorten(name, 4 * LENGTH_MAX), () => "*");
   if (/[%/]/.test(masked)) masked = masked.replace(URL, "*");
   masked = hasJobHash(masked)
     ? masked

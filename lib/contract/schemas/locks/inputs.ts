@@ -157,7 +157,7 @@ export const momentSchema = z
 /** Chooses actions in the record. */
 export const actionFields = {
   q: z.string().max(TEXT_MAX).optional().describe("Only entries that contain each of these words."),
-  resource: z.string().max(RESOURCE_MAX).optional().describe("Only entries about this resource."),
+  resource: z.string().optional().describe("Only entries about this resource."),
   action: z
     .string()
     .max(256)

@@ -285,7 +285,9 @@ function filterOf(listing: Listing, families: Families): (row: LockRow, at: Mome
   const isByName = Boolean(listing.q || listing.exclude || listing.pattern);
   const fitsAsShown = (row: LockRow, at: Moment): boolean => {
     const name = isByName ? maskSessionsFor(reader, row.resource) : row.resource;
-    return (fitsPattern === null || fitsPattern(name)) && fits(name === row.resource ? row : renameRow(row, name), at);
+    return (
+      (fitsPattern === null || fitsPattern(name)) && fits(name === row.resource ? row : maskRow(row, name, reader), at)
+    );
   };
   return (row, at) =>
     (hasKeyless || !row.isKeyless) &&
@@ -298,12 +300,13 @@ function filterOf(listing: Listing, families: Families): (row: LockRow, at: Mome
     fitsAsShown(row, at);
 }
 
-/** A view of a row under another name. A copy would lack its methods and private fields. */
-function renameRow(row: LockRow, resource: string): LockRow {
+/** A view of a row without its session's ID. A copy would lack its methods and private fields. */
+function maskRow(row: LockRow, name: string, reader: Listing["reader"]): LockRow {
   return new Proxy(row, {
     get(target, field) {
-      const value: unknown = field === "resource" ? resource : Reflect.get(target, field);
-      return typeof value === "function" ? value.bind(target) : value;
+      if (field === "resource") return name;
+      const value: unknown = Reflect.get(target, field);
+      return typeof value === "function" ? value.bind(target) : maskSessionsFor(reader, value, [row.resource]);
     },
   });
 }

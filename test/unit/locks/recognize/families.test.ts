@@ -39,7 +39,7 @@ test.each([
   ["%:invoice:7:lock", "*:invoice:*:lock"],
   ["lock:file:/srv/%/a.txt", "lock:file:*"],
   ["sync_%_lock", "sync_*_lock"],
-  ["PHPREDIS_SESSION:%_LOCK", "PHPREDIS_SESSION:*_LOCK"],
+  ["SHOP_SESSION:%_LOCK", "SHOP_SESSION:*_LOCK"],
 ])("%s becomes %s with its 21st value, also for the names before", (template, family) => {
   const families = new Families();
   const all = names(template, 21);
