@@ -1,4 +1,4 @@
-import type { HistoryEvent } from "@/lib/contract";
+import { countAffected, type HistoryEvent } from "@/lib/contract";
 
 /** Events with one cause, newest first. An outage comes before the events of its nodes. */
 export type Entry = readonly [HistoryEvent, ...HistoryEvent[]];
@@ -35,7 +35,7 @@ const RECOVERY_MS = 15_000;
 
 /** A restart that lost locks keeps its own row, as does a node that is still down after the outage. */
 function isPartOf(event: HistoryEvent, outage: Extract<HistoryEvent, { readonly kind: "outage" }>): boolean {
-  if (event.kind !== "node" && (event.kind !== "restart" || event.lost > 0)) return false;
+  if (event.kind !== "node" && (event.kind !== "restart" || countAffected(event) > 0)) return false;
   const nodes = event.kind === "node" ? [event.node] : event.nodes;
   if (!nodes.every((node) => outage.nodes.includes(node))) return false;
   if (event.until === null) return outage.until === null;

@@ -15,6 +15,7 @@ import {
 } from "lucide-react";
 import {
   capitalize,
+  countAffected,
   countOf,
   type DoubleHolder,
   describeAction,
@@ -30,6 +31,7 @@ import {
   isReportedOverlap,
   isServerEvent,
   readableKey,
+  summarizeFates,
 } from "@/lib/contract";
 import { EVIDENCE_WORDS } from "../locks/detail/evidence-words";
 import type { PinLook } from "../locks/holds/hold-looks";
@@ -62,7 +64,7 @@ export function getIncidentLook(incident: DoubleHolder): PinLook {
 }
 
 export function getEventLook(event: HistoryEvent): PinLook {
-  if (isServerEvent(event) && event.lost > 0) return { ...EVENT_LOOKS[event.kind], color: "text-risk" };
+  if (isServerEvent(event) && countAffected(event) > 0) return { ...EVENT_LOOKS[event.kind], color: "text-risk" };
   if (event.kind === "ttl" && event.evidence.includes("no_expiry")) return NO_TTL;
   if (event.kind === "stuck") return { ...EVENT_LOOKS.stuck, color: SEVERITY_COLORS[event.severity].text };
   return event.kind === "double_holder" ? getIncidentLook(event.incident) : EVENT_LOOKS[event.kind];
@@ -115,18 +117,11 @@ export function eventWords(event: HistoryEvent): { readonly subject: string; rea
     case "restart":
     case "failover":
     case "flush":
-    case "eviction": {
-      const {
-        nodes,
-        lost,
-        holds: [first],
-      } = event;
-      const example = first === undefined ? "" : `${lost > 1 ? ", including" : ":"} ${readableKey(first.resource)}`;
+    case "eviction":
       return {
-        subject: capitalize(describeNewPrimaries(event) ?? nameNodes(nodes)),
-        text: lost === 0 ? "no locks known to be lost" : `${countOf(lost, "lock")} lost${example}`,
+        subject: capitalize(describeNewPrimaries(event) ?? nameNodes(event.nodes)),
+        text: summarizeFates([event]),
       };
-    }
     case "node":
       return { subject: `Node ${event.node}`, text: STATE_WORDS[event.state] ?? event.state.replaceAll("_", " ") };
     case "ttl":

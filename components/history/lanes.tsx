@@ -1,6 +1,6 @@
 import clsx from "clsx";
 import { type ReactNode, useState } from "react";
-import { type History, type HistoryEvent, isExpectedOverlap, isServerEvent } from "@/lib/contract";
+import { countAffected, type History, type HistoryEvent, isExpectedOverlap, isServerEvent } from "@/lib/contract";
 import { NodeText } from "../nodes/node-text";
 import { Button } from "../ui/button";
 import { Hint } from "../ui/tooltip";
@@ -159,7 +159,7 @@ function OtherEventLanes({ history: { events }, scale }: Props): ReactNode {
               key={`${event.at} ${event.id}`}
               scale={scale}
               span={{ from: event.at, until: event.until }}
-              className={clsx("top-1.5 h-1.5 rounded-sm", event.lost > 0 ? "bg-risk" : "bg-node")}
+              className={clsx("top-1.5 h-1.5 rounded-sm", countAffected(event) > 0 ? "bg-risk" : "bg-node")}
             />
           ))}
         </Lane>

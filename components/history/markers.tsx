@@ -1,5 +1,5 @@
 import clsx from "clsx";
-import { type HistoryEvent, isPossibleOverlap, isServerEvent } from "@/lib/contract";
+import { countAffected, type HistoryEvent, isPossibleOverlap, isServerEvent } from "@/lib/contract";
 import { useIsNarrow } from "../ui/use-media";
 import { getEventLook } from "./event-looks";
 import type { TimeScale } from "./time-axis";
@@ -16,7 +16,7 @@ type Props = {
 /** Such an event gives its look to a shared marker. */
 function isGrave(event: HistoryEvent): boolean {
   if (event.kind === "double_holder") return !isPossibleOverlap(event.incident);
-  return event.kind === "outage" || (isServerEvent(event) && event.lost > 0);
+  return event.kind === "outage" || (isServerEvent(event) && countAffected(event) > 0);
 }
 
 /** Events at their times. Those that are too close to each other are counted. */

@@ -6,6 +6,7 @@ import {
   type Cluster,
   type ClusterNode,
   capitalize,
+  countAffected,
   findGuardWait,
   type Issue,
   isServerEvent,
@@ -156,10 +157,14 @@ const NAMED_MAX = 12;
 /** A node's fault can outlast the issue of the locks that it lost. */
 function EarlierLosses({ nodes }: Pick<Issue, "nodes">): ReactNode {
   const events = useLastHour().data?.events.filter(isServerEvent) ?? [];
-  const losses = events.filter((event) => event.lost > 0 && event.nodes.some((id) => nodes.includes(id)));
-  return losses.slice(0, LOSSES_MAX).map(({ id, until, lost, holds }) => (
-    <AffectedLocks key={id} items={holds.slice(0, NAMED_MAX)} locks={lost}>
-      Lost <TimeAgo at={until} />:
+  const losses = events.filter((event) => countAffected(event) > 0 && event.nodes.some((id) => nodes.includes(id)));
+  return losses.slice(0, LOSSES_MAX).map((event) => (
+    <AffectedLocks
+      key={event.id}
+      items={event.holds.filter(({ fate }) => fate !== "kept").slice(0, NAMED_MAX)}
+      locks={countAffected(event)}
+    >
+      {countAffected(event) === (event.fates?.lost ?? event.lost) ? "Lost" : "Affected"} <TimeAgo at={event.until} />:
     </AffectedLocks>
   ));
 }

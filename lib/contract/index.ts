@@ -41,6 +41,7 @@ export * from "./logic/visibility";
 export * from "./logic/wording/action-results";
 export * from "./logic/wording/action-words";
 export * from "./logic/wording/cause-words";
+export * from "./logic/wording/event-fates";
 export * from "./logic/wording/explain-overlaps";
 export * from "./logic/wording/joined-trace";
 export * from "./logic/wording/progress";

@@ -75,8 +75,7 @@ export async function readHolds(
     // Server events, gaps and coverage are read for the time that the list spans. It begins at the oldest listed hold
     // if the list was cut off, or if the caller gave no start.
     const range = { from: list.hasMore ? oldestAt : (asked.from ?? oldestAt), to: Math.min(to, now) };
-    // The filter hides all lock names: only the events themselves are needed.
-    const events = await readServerEvents(store, { ...range, to: range.to + NOTICED_MS }, () => false);
+    const events = await readServerEvents(store, { ...range, to: range.to + NOTICED_MS }, (name) => name === resource);
     // Unless the list was cut off, deletions are read from `from`: they can be older than every listed hold.
     const deleted = await readDeleted(
       store,
@@ -94,7 +93,7 @@ export async function readHolds(
       ...list,
       serverEvents: events
         .filter(({ at }) => at <= range.to)
-        .map(({ id, kind, nodes, primaries, at, until }) => ({ id, kind, nodes, primaries, at, until })),
+        .map(({ id, kind, nodes, primaries, at, until, holds }) => ({ id, kind, nodes, primaries, at, until, holds })),
       gaps: gaps.sort((a, b) => a.from - b.from),
       ...coverage,
       notes: [...list.notes, ...coverage.notes],

@@ -86,7 +86,7 @@ function otherEvents(known: EventSources): readonly SearchableEvent[] {
     })),
     ...serverEvents.map((event) => {
       const resources = event.holds.map(({ resource }) => resource);
-      const losses = event.lost > 0 ? `locks lost ${resources.join(" ")}` : "";
+      const losses = event.holds.map(({ resource, fate = "lost" }) => `locks ${fate} ${resource}`).join(" ");
       const place = `nodes ${event.nodes.join(" ")} ${describeNewPrimaries(event) ?? ""}`;
       return { event, resources, words: `${SEARCH_WORDS[event.kind]} ${place} ${losses}` };
     }),

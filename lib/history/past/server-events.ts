@@ -1,5 +1,7 @@
 import {
   codedIdOf,
+  compareEventHolds,
+  type EventHold,
   joinGaps,
   joinPrimaries,
   type KeyFilter,
@@ -48,7 +50,11 @@ function isAlike(a: ServerEvent, b: ServerEvent): boolean {
 
 function mergeReports(reports: readonly Report<ServerEvent>[]): ServerEvent {
   const events = reports.map(({ event }) => event);
-  const holds = new Map(events.flatMap((event) => event.holds).map((hold) => [`${hold.fingerprint} ${hold.id}`, hold]));
+  // Consoles may have seen a hold differently, and the worst fate counts.
+  const all = events.flatMap((event) => event.holds).sort(compareEventHolds);
+  const holds = [...Map.groupBy(all, ({ fingerprint, id }) => `${fingerprint} ${id}`).values()].map(([worst]) => worst);
+  const count = (fate: EventHold["fate"] & string): number =>
+    Math.max(holds.filter((hold) => hold.fate === fate).length, ...events.map(({ fates }) => fates?.[fate] ?? 0));
   const lostByConsole = [...Map.groupBy(reports, ({ console }) => console).values()].map((own) =>
     own.reduce((sum, { event }) => sum + event.lost, 0),
   );
@@ -58,7 +64,10 @@ function mergeReports(reports: readonly Report<ServerEvent>[]): ServerEvent {
     gap: joinGaps(events.map(({ gap }) => gap)),
     primaries: joinPrimaries(events.map(({ primaries }) => primaries)),
     nodes: [...new Set(events.flatMap(({ nodes }) => nodes))].sort(),
-    lost: Math.max(holds.size, ...lostByConsole),
-    holds: [...holds.values()].map((hold) => ({ ...hold, pathId: codedIdOf(hold.resource) })),
+    lost: Math.max(holds.filter(({ fate = "lost" }) => fate === "lost").length, ...lostByConsole),
+    fates: events.some(({ fates }) => fates)
+      ? { lost: count("lost"), gone: count("gone"), back: count("back"), kept: count("kept") }
+      : undefined,
+    holds: holds.map((hold) => ({ ...hold, pathId: codedIdOf(hold.resource) })),
   };
 }

@@ -1,6 +1,7 @@
 import {
   atLeast,
   capitalize,
+  countAffected,
   countOf,
   type DoubleHolder,
   describeNewPrimaries,
@@ -9,6 +10,7 @@ import {
   isPossibleOverlap,
   readableKey,
   type ServerEvent,
+  summarizeFates,
 } from "@/lib/contract";
 import type { Deletion } from "@/lib/database";
 import type { FreedLocks, ReleaseRequests } from "./actions";
@@ -54,7 +56,7 @@ export function summaryOf(range: Range, happened: SummaryFacts, timeZone: string
 export function listSummaryItems(range: Range, happened: SummaryFacts, timeZone: string): string[] {
   const words = new TimeFormatter(range, timeZone);
   const { outages, freed, doubleHolders, serverEvents, gaps, deleted = [] } = happened;
-  const losses = serverEvents.filter(({ lost }) => lost > 0);
+  const losses = serverEvents.filter((event) => countAffected(event) > 0);
   const possible = doubleHolders.filter((incident) => isPossibleOverlap(incident) && !isExpectedOverlap(incident));
   // A gap that covers the whole range means that nothing was measured.
   const isMeasured = !gaps.some(({ at, until }) => at === range.from && until === null);
@@ -75,7 +77,7 @@ export function listSummaryItems(range: Range, happened: SummaryFacts, timeZone:
     ...freedSentences(freed),
     ...holderSentences(doubleHolders.filter(isExpectedOverlap), "possible overlap", words, OVERLAP_NOTE),
     ...serverSentences(
-      serverEvents.filter(({ lost }) => lost === 0),
+      serverEvents.filter((event) => countAffected(event) === 0),
       words,
     ),
     ...deleted.map((each) => describeDeletion(each, words.period({ at: each.from, until: each.until }))),
@@ -123,11 +125,7 @@ function serverSentences(events: readonly ServerEvent[], words: TimeFormatter): 
     // One event covers the nodes that restarted together.
     const count = kind === "restart" ? own.flatMap((event) => event.nodes).length : own.length;
     const what = `${own.length === 1 ? one : `${count} ${several}`} ${where} ${isOnce ? when : `(last ${when})`}`;
-    const lost = own.reduce((sum, event) => sum + event.lost, 0);
-    if (lost === 0) return `${what}.`;
-    const names = [...new Set(own.flatMap(({ holds }) => holds.map(({ resource }) => resource)))].slice(0, NAMED_MAX);
-    const examples = names.length === 0 ? "" : ` (${names.length < lost ? "including " : ""}${listLocks(names)})`;
-    return `${what}: ${countOf(lost, "lock")} lost${examples}.`;
+    return own.some((event) => countAffected(event) > 0) ? `${what}: ${summarizeFates(own)}.` : `${what}.`;
   });
 }
 

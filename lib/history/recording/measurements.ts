@@ -118,6 +118,8 @@ export class MeasurementRecorder {
         event.kind,
         event.nodes,
         event.lost,
+        JSON.stringify(event.fates),
+        event.holds.filter(({ followedAfterMs }) => followedAfterMs !== undefined).length,
         Math.round((event.until - event.at) / 1000),
         event.gap?.until,
         primaries?.length,

@@ -26,6 +26,7 @@ import { beginHold, continuesHold } from "./apply/apply-readings";
 import { findAlarmingClose } from "./apply/apply-traces";
 import { hasSharerOf } from "./apply/sharers";
 import { Baselines, type ResourceFacts } from "./baselines/baselines";
+import { EventFates } from "./ending/event-fates";
 import { AwaitedReclaims, mayBeReclaimed } from "./ending/reclaims";
 import { Series } from "./ending/series";
 import { createSecondPrimaryLoss, createUnseenLoss, type SecondPrimaryKey } from "./ending/unseen-loss";
@@ -103,6 +104,7 @@ export class Holds {
   readonly ledger = new HoldLedger();
   readonly vacancies = new Vacancies();
   readonly table = new HoldTable((resource) => this.#news.forgotten.push(resource));
+  readonly #eventFates = new EventFates(this.table, this.reclaims);
   /** When a short hold last followed another one of its lock so closely that its client may have waited. */
   retakenAt = Number.NEGATIVE_INFINITY;
   /** See `ViewContext.lacksQuorum`. */
@@ -227,6 +229,11 @@ export class Holds {
   /** The latest names on which an operator has acted. */
   *listActedOn(): Iterable<string> {
     for (const [resource] of this.#actedOn.entries()) yield resource;
+  }
+
+  /** What became of the holds in recent restarts and failovers, by event. It lists each only when that is due. */
+  accountForEvents(now: number): ReturnType<EventFates["update"]> {
+    return this.#eventFates.update(this.#disruptions, now);
   }
 
   /** What has happened since the last call. */
@@ -470,6 +477,7 @@ export class Holds {
     const entry = { hold };
     this.table.close(entry);
     this.#offer(entry, now);
+    this.#eventFates.noteLost(entry);
     this.#news.lost.push(record);
     this.#news.revised.add(resource);
     this.#news.overlapping.add(resource);
@@ -626,6 +634,7 @@ export class Holds {
         break;
       case "lost":
       case "claimed":
+        this.#eventFates.noteLost(entry);
         this.#news[event.kind].push(record);
         this.#news.revised.add(resource);
         break;

@@ -143,11 +143,12 @@ export class Assessor {
 
   /**
    * Counts the ended holds that are left after an event that ended many. The store itself counts only a few each
-   * second.
+   * second. It also records what became of them in a restart or failover.
    */
   async settleHolds(): Promise<void> {
     const { options, store, progress, phase, failures } = this.#parts;
     const { clock } = options;
+    for (const [id, holds] of store.holds.accountForEvents(clock.now())) this.#parts.serverEvents.noteFates(id, holds);
     // A long backlog of assessments gets most of the turn.
     const until = clock.now() + (progress.hasLongBacklog ? TURN_MS / 25 : TURN_MS / 2);
     while (store.holds.isBehind && phase.current === "open" && clock.now() < until) {

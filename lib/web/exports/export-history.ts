@@ -61,7 +61,8 @@ function rowOfEvent(event: HistoryEvent): Row {
   const row = (until: number | null, subject: string, details: object): Row => {
     return [at, until, kind, subject, null, null, null, null, JSON.stringify(details)];
   };
-  if (isServerEvent(event)) return row(event.until, event.nodes.join(" "), { lost: event.lost, holds: event.holds });
+  if (isServerEvent(event))
+    return row(event.until, event.nodes.join(" "), { lost: event.lost, fates: event.fates, holds: event.holds });
   switch (event.kind) {
     case "double_holder":
       return row(null, event.incident.lock.resource, event.incident);

@@ -80,9 +80,9 @@ export async function scoreLosses(
   return score;
 }
 
-type Between = (from: number, to: number) => number;
+export type Between = (from: number, to: number) => number;
 
-function addHolders({ at, worker, truth }: Simulation, between: Between): void {
+export function addHolders({ at, worker, truth }: Simulation, between: Between): void {
   for (const name of NAMES)
     for (let index = 0; index < HOLDERS; index += 1) {
       const [start, ttl, mishap] = [between(0, 35), Math.round(between(6, 25)), between(0, 1)];

@@ -201,11 +201,11 @@ export const holdListSchema = z
       .optional()
       .describe("The two holds that followed each other most closely; only if `overlaps` is empty."),
     serverEvents: z
-      .array(serverEventSchema.omit({ lost: true, holds: true, gap: true }))
+      .array(serverEventSchema.omit({ lost: true, fates: true, gap: true }))
       .optional()
       .describe(
         "Restarts, failovers, flushes and evictions in the same time as `gaps`, whether or not they " +
-          "affected this lock.",
+          "affected this lock. Their `holds` are those of this lock.",
       ),
     hasMore: z.boolean().describe("The range has older holds than `limit` allowed."),
     gaps: z

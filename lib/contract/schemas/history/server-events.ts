@@ -2,6 +2,26 @@ import * as z from "zod";
 import { STORED_LOCK_IDS } from "../../logic/names/resource-id";
 import { count, epochMs } from "../numbers";
 
+/** Worst first. */
+export const HOLD_FATES = ["lost", "gone", "back", "kept"] as const;
+
+const eventHoldSchema = z.strictObject({
+  ...STORED_LOCK_IDS,
+  resource: z.string(),
+  fingerprint: z.string().nullable(),
+  fate: z
+    .enum(HOLD_FATES)
+    .meta({ title: "HoldFate" })
+    .optional()
+    .describe(
+      "`lost`: gone while an engine client relied on it. `gone`: a release cannot be ruled out. `back`: it had " +
+        "ended, and its key returned. `kept`: held afterward. Absent if the event has no `fates`: the hold was lost.",
+    ),
+  followedAfterMs: count.optional().describe("Time until another holder acquired the lock within its TTL (ms)."),
+});
+
+export type EventHold = z.infer<typeof eventHoldSchema>;
+
 /** Something that happened to servers and can take keys away. Nodes to which it happened within seconds share one event. */
 export const serverEventSchema = z
   .strictObject({
@@ -25,13 +45,22 @@ export const serverEventSchema = z
       .optional()
       .describe("Of a failover in a Redis Cluster or behind Sentinel: addresses of the old and the new primaries."),
     lost: count.describe("Number of holds of confirmed locks that are known to have been lost in the event."),
-    holds: z
-      .array(z.strictObject({ ...STORED_LOCK_IDS, resource: z.string(), fingerprint: z.string().nullable() }))
-      .describe("The first of the lost holds."),
+    fates: z
+      .strictObject({ lost: count, gone: count, back: count, kept: count })
+      .optional()
+      .describe("Of a restart or failover: the number of holds with each fate. Very short holds may be missing."),
+    holds: z.array(eventHoldSchema).describe("Up to 500 holds, worst first. Without `fates`, only lost ones."),
   })
   .meta({ title: "ServerEvent" });
 
 export type ServerEvent = z.infer<typeof serverEventSchema>;
+
+/** Those that another holder followed come first, and then the worse fates. */
+export function compareEventHolds(a: EventHold, b: EventHold): number {
+  const rank = ({ fate = "lost", followedAfterMs }: EventHold): number =>
+    HOLD_FATES.indexOf(fate) + (followedAfterMs === undefined ? HOLD_FATES.length : 0);
+  return rank(a) - rank(b);
+}
 
 /** The distinct changes of primary that several steps or consoles report of one event. */
 export function joinPrimaries(all: readonly ServerEvent["primaries"][]): ServerEvent["primaries"] {

@@ -1,7 +1,16 @@
-import { type HoldRecord, joinGaps, joinPrimaries, resourceIdOf, type ServerEvent } from "@/lib/contract";
+import { isDeepStrictEqual } from "node:util";
+import {
+  compareEventHolds,
+  type EventHold,
+  type HoldRecord,
+  joinGaps,
+  joinPrimaries,
+  resourceIdOf,
+  type ServerEvent,
+} from "@/lib/contract";
 
 const EVENTS_MAX = 200;
-const NAMED_HOLDS_MAX = 100;
+const NAMED_HOLDS_MAX = 500;
 /** Events of the same kind on different nodes within this time are merged into one. */
 const MERGE_NODES_MS = 10_000;
 /** A period of evictions ends after this time without one. */
@@ -50,11 +59,23 @@ export class ServerEvents {
     if (event !== undefined) this.#replace({ ...event, primaries: joinPrimaries([event.primaries, primaries]) });
   }
 
+  /** Sets what became of the holds in a restart or failover. */
+  noteFates(id: string, all: readonly EventHold[]): void {
+    const event = this.#events.findLast((each) => each.id === id);
+    const fates = { lost: 0, gone: 0, back: 0, kept: 0 };
+    for (const { fate = "lost" } of all) fates[fate] += 1;
+    const holds = all.toSorted(compareEventHolds).slice(0, NAMED_HOLDS_MAX);
+    if (event === undefined || isDeepStrictEqual([event.fates, event.holds], [fates, holds])) return;
+    this.#replace({ ...event, fates, holds });
+    for (const listener of this.#listeners) listener();
+  }
+
+  /** Counts a lost hold. That of a flush or an eviction is also listed. */
   noteLost({ resource, fingerprint, loss }: HoldRecord): void {
     const event = this.#events.findLast(({ id }) => id === loss?.event);
     if (event !== undefined) {
-      const isFull = event.holds.length >= NAMED_HOLDS_MAX;
-      const holds = isFull ? event.holds : [...event.holds, { id: resourceIdOf(resource), resource, fingerprint }];
+      const isCounted = event.holds.length >= NAMED_HOLDS_MAX || event.kind === "restart" || event.kind === "failover";
+      const holds = isCounted ? event.holds : [...event.holds, { id: resourceIdOf(resource), resource, fingerprint }];
       this.#replace({ ...event, lost: event.lost + 1, holds });
     }
     for (const listener of this.#listeners) listener();

@@ -26,6 +26,7 @@ import { isHeld, type LockFacts, measureValueAgeMs, wasTraced } from "../../diag
 import { hasKnownRenewalInterval, isRenewedByHolder } from "../../diagnose/assess/holder-state";
 import { findBaseline } from "../../diagnose/assess/limits";
 import { measureStatedAgeMs } from "../../diagnose/assess/stated-age";
+import { hasComeBack } from "../../holds/ending/event-fates";
 
 /**
  * The fields of the detail that are already limited to what the reader may see. Take names and addresses only from
@@ -121,6 +122,11 @@ function describeAge(facts: LockFacts): KeyFact {
   const { hold, holder, isSampled, now } = facts;
   const normal = describeNormalAge(facts);
   const caption = normal.slice(", ".length);
+  const current = facts.holds.at(-1);
+  if (current !== undefined && hasComeBack(current, facts.holds))
+    return known("Its hold had ended, and the key came back, as from a replica or a snapshot", {
+      caption: "came back",
+    });
   if (holder?.heldMs != null)
     return known(formatTime(holder.heldMs) + normal, { durationMs: Math.floor(holder.heldMs), caption });
   const statedMs = measureStatedAgeMs(facts);

@@ -1,0 +1,2 @@
+// The same tests, with more seeds.
+import "../../ci/simulation/random-failovers.test";
