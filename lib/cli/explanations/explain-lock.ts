@@ -24,7 +24,7 @@ import { describeAdvisedCommand, describeTraceFirst, describeValueCommand } from
 import { describeNumberLock } from "../suggestions/number-lock";
 import { describeFinishCommands } from "../suggestions/other-keys";
 import type { AbsentName } from "./absent-name";
-import { describeRuleOffer, endsUnfinished, type Past, printPast } from "./ran-twice";
+import { adviseOnPast, describeFates, describeRuleOffer, endsUnfinished, type Past, printPast } from "./ran-twice";
 import { addSameValue } from "./same-value";
 import { mayReadValue } from "./value-default";
 import { describeValue, formatShortValue, readShownValue } from "./value-text";
@@ -98,8 +98,8 @@ export async function explainLock(
   // The ID of a job that has ended asks about the past, as a range does.
   const hasRange = "from" in values || "to" in values;
   const asksAboutPast = isVerbose || own === undefined || (isFree && (isMatch || endsUnfinished(own))) || hasRange;
-  const advisesOnPast =
-    (hasRange || isFree) && !hasIssue && lock.advice.action === "none" && overlaps.some(hasEvidence);
+  const isAboutPast = own !== undefined && (hasRange || isFree) && !hasIssue && lock.advice.action === "none";
+  const pastAdvice = isAboutPast && (overlaps.some(hasEvidence) ? TAKE_NEXT_STEP : adviseOnPast(own, hasRange));
   const print = (lines: readonly string[]): void => lines.map(plain).forEach(output.print);
   return {
     fields,
@@ -128,6 +128,7 @@ export async function explainLock(
       if (isVerbose || (!hasIssue && (lock.verdict !== "held" || lock.rule))) print(describeState(lock));
       print(isVerbose ? [...describeClients(lock), ...describeConnections(lock)] : describeHolderProcess(lock));
       print([...describeSaturation(saturation), ...describeFindings(lock)]);
+      if (own !== undefined) print(describeFates(own, asksAboutPast));
       if (asksAboutPast || (overlaps.length > 0 && (!hasIssue || next.length === 0))) {
         printPast(past, lock.resource, output);
         print([""]);
@@ -135,7 +136,7 @@ export async function explainLock(
       else if (isFree && own.holds.length > 0) print(["For its recorded holds, add --verbose."]);
       const describe = isVerbose ? describeAdvice : describeNextStep;
       if (hasMatches && lock.advice.action === "none") print([CHECK_MATCHES]);
-      else if (advisesOnPast) print([TAKE_NEXT_STEP]);
+      else if (pastAdvice) print([pastAdvice]);
       else if (traceFirst.length > 0) print(traceFirst);
       else if (isVerbose || numberLock.length === 0) print(describe(lock, scope));
       print(numberLock.length > 0 ? numberLock : [...next, ...finish, ...ruleOffer]);

@@ -1,6 +1,7 @@
 // The part of `why` that looks back: the recorded holds of a name, or of the names that contain it.
 
 import {
+  describeFate,
   type HoldList,
   LATEST_HOLDS,
   type LockDetail,
@@ -31,7 +32,8 @@ export interface Past {
 }
 
 /** Whether a recorded hold or an action shows that this is the full name of a lock. */
-export function hasRecords({ holds, gaps }: HoldList): boolean {
+export function hasRecords({ holds, gaps, serverEvents = [] }: HoldList): boolean {
+  if (serverEvents.some((event) => event.holds.length > 0)) return true;
   return holds.length > 0 || gaps.some(({ unfinishedAction }) => unfinishedAction !== undefined);
 }
 
@@ -87,6 +89,31 @@ export function printPast({ locks, otherNames, notes }: Past, asked: string, out
     output.print(`\nAlso recorded: ${otherNames.slice(0, NAMED_MAX).map(formatName).join(", ")}${more}.`);
   }
   for (const note of notes) output.print(plain(note));
+}
+
+/** What restarts and failovers did to a lock's holds, newest first. */
+export function describeFates({ serverEvents = [] }: HoldList, includesKept: boolean): string[] {
+  return serverEvents
+    .flatMap(({ kind, at, holds }) => holds.map((hold) => ({ kind, at, hold })))
+    .filter(({ hold: { fate } }) => fate !== undefined && (includesKept || fate !== "kept"))
+    .slice(0, EXPLAINED_MAX)
+    .map(({ kind, at, hold }) => `Its hold in the ${kind} at ${formatMoment(at)}: ${describeFate(hold)}.`);
+}
+
+/**
+ * The advice for a lock that needs no action now, by the holds and events that were asked about. Null if the lock's own
+ * advice fits, which knows no range.
+ */
+export function adviseOnPast({ holds, serverEvents = [] }: HoldList, hasRange: boolean): string | null {
+  const expiry = holds.find(({ end }) => end === "expired");
+  const event = serverEvents.find(
+    ({ kind, at, holds: own }) =>
+      (kind === "restart" || kind === "failover") &&
+      at > (expiry?.endedAt ?? 0) &&
+      (own.length === 0 ? hasRange || expiry !== undefined : own.some(({ fate }) => fate !== "kept")),
+  );
+  if (event === undefined) return hasRange && expiry === undefined ? "Advice: The lock needs no action now." : null;
+  return `Advice: If a job ran twice, compare its runs with the ${event.kind} at ${formatMoment(event.at)}, which can lose locks. Fencing tokens protect against that.`;
 }
 
 /** Names the rule that would record a name's holds, or let it alert. */

@@ -56,7 +56,8 @@ export class ProgressKeys {
       this.#rows.groups.select(
         (row) => isHeld(row.verdict) && !row.isLikeData && isUnusual === row.evidence.length > 0,
       );
-    const isDue = (row: LockRow): boolean => now - (row.firstSeenAt ?? now) >= HELD_MS && !this.#entries.has(row.resource);
+    const isDue = (row: LockRow): boolean =>
+      now - (row.firstSeenAt ?? now) >= HELD_MS && !this.#entries.has(row.resource);
     const rows = [
       ...this.#reporting.take(now, listReporting),
       ...this.#unusual.take(now, () => list(true), isDue),
