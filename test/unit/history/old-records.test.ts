@@ -3,9 +3,10 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { listAuditFields, listRestorable } from "@/components/history/audit-fields";
-import { type AuditEntry, auditEntrySchema } from "@/lib/contract";
+import { type AuditEntry, auditEntrySchema, toApiHold } from "@/lib/contract";
 import { Store } from "@/lib/database";
 import { DatabaseAuditLog } from "@/lib/history";
+import { decodeHold } from "@/lib/history/holds/hold-rows";
 import { addLostOutcomes, entriesByLock, readAction, readRestored } from "@/lib/locks/holds/removals/operator-actions";
 
 let folder: string;
@@ -90,6 +91,17 @@ test("the removals of 0.15 are shown, and can be undone and finished", async () 
     },
     { fingerprint: "0a1b2c3d", outcome: "expired" },
     { fingerprint: "9f9f5111", outcome: "expired", expiries: [1_799_434_232_866] },
+  ]);
+});
+
+// Stored format: later versions must read this sample unchanged.
+const STALLED_HOLD_OF_0_15 = `{"fingerprint":"0a1b2c3d","conditions":[{"evidence":["no_progress"],"verdict":"held","status":"stuck","severity":"critical","from":300000,"until":null}]}`;
+
+test("a hold of 0.15 that made no progress keeps its condition", () => {
+  const row = { resource_hash: 1, resource: "job", pattern: "job", started_at: ENTRY.at, until: ENTRY.at + 360_000 };
+  const hold = decodeHold({ ...row, details: STALLED_HOLD_OF_0_15 });
+  expect(toApiHold(hold, false).conditions).toMatchObject([
+    { evidence: ["no_progress"], status: "stuck", from: ENTRY.at + 300_000, until: null },
   ]);
 });
 

@@ -14,6 +14,7 @@ import {
   describeClient,
   EVIDENCE_KINDS,
   type Evidence,
+  FAMILY_LOCKS_MAX,
   ISSUE_KINDS,
   type Issue,
   lockIdsOf,
@@ -33,7 +34,7 @@ import { investigate, toAdvice } from "../assess/plan";
 import type { LockRow } from "../rows/row";
 import { joinRows, type RowGroup } from "../rows/row-groups";
 import { countStatuses } from "../rows/status-counts";
-import { encodeConnection, NAMED_MAX, selectFirst } from "../rows/traits";
+import { compareAges, encodeConnection, NAMED_MAX, selectFirst } from "../rows/traits";
 import type { IssueAges } from "./issue-ages";
 import { listNodeIssues, listServerIssues, type NodeIssue } from "./node-issues";
 
@@ -313,9 +314,14 @@ function describeGroup(group: Group, all: readonly LockRow[], itemsMax: number, 
   };
 }
 
-/** The earliest alert of these locks, or else why the first sends none. */
+/** The earliest alert among the first locks, the oldest and the longest warned of; or else why the first sends none. */
 function findFirstAlert(locks: readonly LockRow[], { findPendingAlert }: IssueContext): PendingAlert | undefined {
-  const pending = locks.slice(0, 2 * NAMED_MAX).flatMap((lock) => findPendingAlert(lock) ?? []);
+  const likely = new Set([
+    ...locks.slice(0, NAMED_MAX),
+    ...selectFirst(locks, FAMILY_LOCKS_MAX, compareAges),
+    ...selectFirst(locks, 1, (a, b) => (a.assessment.issue?.since ?? 0) - (b.assessment.issue?.since ?? 0)),
+  ]);
+  const pending = [...likely].flatMap((lock) => findPendingAlert(lock) ?? []);
   return pending.sort((a, b) => (a.inMs ?? Number.MAX_VALUE) - (b.inMs ?? Number.MAX_VALUE))[0];
 }
 

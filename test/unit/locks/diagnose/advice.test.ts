@@ -71,7 +71,7 @@ test.each<[string, Advice["action"], LockStatusKind, string, FactChanges]>([
   [
     "a long job with a long TTL",
     "investigate",
-    "suspect",
+    "stuck",
     HELD,
     { ...OVERDUE, hold: { ...OVERDUE.hold, ...LONG_TTL, renewals: 0 } },
   ],

@@ -25,7 +25,7 @@ test("a leaked lock with a long TTL opens with its age, and its TTL is a second 
   const { diagnosis, advice, severity } = await read();
   expect(diagnosis.headline).toMatch(/^Held for 9m, normally [56]\d\dms$/);
   expect(diagnosis.facts.join(" ")).toContain("Its TTL is 1h, normally 10s");
-  expect([severity, advice.reason]).toEqual(["warning", expect.stringContaining("expected to be released sooner")]);
+  expect([severity, advice.reason]).toEqual(["critical", expect.stringContaining("expected to be released sooner")]);
   expect(advice.buttons).toContain("force_expire");
 });
 
