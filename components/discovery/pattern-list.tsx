@@ -22,13 +22,17 @@ export function PatternList({ rows, moreGroups }: Props): ReactNode {
   const order = shown.map(({ pattern }) => pattern);
   const selected = shown.filter(({ pattern, likelihood }) => own?.chosen.includes(pattern) ?? likelihood === "likely");
   const chosen = [...new Set(selected.map(({ pattern }) => pattern))];
+  // Likely locks are preselected only to be confirmed. To be hidden, a family must have been ticked by the user.
+  const [ticked, setTicked] = useState<readonly string[]>([]);
+  const hidden = chosen.filter((pattern) => ticked.includes(pattern));
   const choose = (patterns: readonly string[]): void => setOwn({ order, chosen: patterns });
   const { isBusy, act } = useAct();
   const blocked = useBlockedReason(null, "admin") ?? (isBusy ? "checking the families" : null);
   const reason = blocked ?? (chosen.length === 0 ? "select a family" : null);
-  const mark = (kind: Rule["kind"]): void => {
+  const hideReason = reason ?? (hidden.length === 0 ? "select the families to hide yourself" : null);
+  const mark = (patterns: readonly string[], kind: Rule["kind"]): void => {
     choose(chosen);
-    act(() => markPatterns(chosen, kind));
+    act(() => markPatterns(patterns, kind));
   };
   const data = shown.filter(({ likelihood }) => likelihood === "data");
   const others = shown.filter(({ likelihood }) => likelihood !== "data");
@@ -37,7 +41,10 @@ export function PatternList({ rows, moreGroups }: Props): ReactNode {
       key={group.id}
       group={group}
       isChosen={chosen.includes(group.pattern)}
-      onChoose={(isOn) => choose(isOn ? [...chosen, group.pattern] : chosen.filter((each) => each !== group.pattern))}
+      onChoose={(isOn) => {
+        if (isOn) setTicked([...ticked, group.pattern]);
+        choose(isOn ? [...chosen, group.pattern] : chosen.filter((each) => each !== group.pattern));
+      }}
     />
   );
   return (
@@ -55,11 +62,11 @@ export function PatternList({ rows, moreGroups }: Props): ReactNode {
       )}
       {moreGroups > 0 && <p className="pb-2 text-mute">{countOf(moreGroups, "less likely family")} not shown</p>}
       <div className="sticky bottom-0 -mb-2 flex flex-wrap items-center gap-2 border-line border-t bg-panel py-2">
-        <Button look="primary" disabledReason={reason} onClick={() => mark("locks")}>
+        <Button look="primary" disabledReason={reason} onClick={() => mark(chosen, "locks")}>
           Confirm {countOf(chosen.length, "family")}
         </Button>
-        <Button disabledReason={reason} onClick={() => mark("not_locks")}>
-          Mark as not locks
+        <Button disabledReason={hideReason} onClick={() => mark(hidden, "not_locks")}>
+          Mark as not locks{hidden.length > 0 && `: ${countOf(hidden.length, "family")}`}
         </Button>
         {chosen.length > 0 && (
           <Button look="quiet" className="max-sm:hidden" onClick={() => choose([])}>

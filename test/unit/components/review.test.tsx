@@ -66,6 +66,19 @@ it("confirms the likely patterns together, and undoes them together", async () =
   await waitFor(() => expect(saved.size).toBe(0));
 });
 
+it("hides only the families that the user ticked, and not the preselected ones", async () => {
+  const saved = open(null);
+  await screen.findByText("Confirm 2 families");
+  const hide = (): HTMLElement => screen.getByRole("button", { name: /^Mark as not locks/ });
+  expect(hide().getAttribute("aria-disabled")).toBe("true");
+  await userEvent.click(screen.getByText("Probably data: 1 family"));
+  await userEvent.click(screen.getByRole("checkbox", { name: "Select sess" }));
+  expect(hide().textContent).toBe("Mark as not locks: 1 family");
+  await userEvent.click(hide());
+  await screen.findByText("2 possible locks hidden. No key was changed.");
+  expect([...saved]).toEqual(["sess"]);
+});
+
 it("on the Overview, one click confirms the likely patterns, an unclear one needs its own, and data is not offered", async () => {
   const saved = open(null, null, true);
   await userEvent.click(screen.getByRole("button", { name: /^Confirm 2 likely families/ }));
