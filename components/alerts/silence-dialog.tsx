@@ -1,5 +1,13 @@
 import { type FormEvent, type ReactNode, useState } from "react";
-import { ALERT_CAUSES, CAUSE_WORDS, matchSilencedLocks, mayChange, readableKey, suggestPattern } from "@/lib/contract";
+import {
+  ALERT_CAUSES,
+  CAUSE_WORDS,
+  escapeGlob,
+  matchSilencedLocks,
+  mayChange,
+  readableKey,
+  suggestPattern,
+} from "@/lib/contract";
 import { formatDuration, silenceAlerts, useAlerts, useCluster, useMe } from "@/lib/web";
 import { DatabaseNotice } from "../locks/database-notice";
 import { Button } from "../ui/button";
@@ -68,8 +76,11 @@ export function SilenceDialog({ resources, family, alertId }: Props): ReactNode 
   const existing = field === "resource" ? (list?.mutes.filter((each) => matchSilencedLocks([each])(value)) ?? []) : [];
   const submit = (event: FormEvent): void => {
     event.preventDefault();
+    // In a typed name, `*` is a wildcard and nothing else is.
+    const isPattern = field === "resource" && scope.value === undefined && value.includes("*");
+    const target = isPattern ? { pattern: value.split("*").map(escapeGlob).join("*") } : field && { [field]: value };
     act(async () => {
-      await silenceAlerts(durationMs, { ...(field && { [field]: value }), reason: reason.trim() || undefined });
+      await silenceAlerts(durationMs, { ...target, reason: reason.trim() || undefined });
       closeOverlay();
     });
   };
@@ -83,7 +94,7 @@ export function SilenceDialog({ resources, family, alertId }: Props): ReactNode 
         {isForLocks && scope.value === undefined && (
           <TextField
             label={field === "pattern" ? "Pattern" : "Lock name"}
-            hint={field === "pattern" ? "Redis glob, such as orders:*" : "Exact name, no wildcards"}
+            hint={field === "pattern" ? "Redis glob, such as orders:*" : "Exact name, or with * for any text"}
             value={name}
             onChange={setName}
             required

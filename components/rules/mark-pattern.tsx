@@ -132,7 +132,7 @@ function describeEffect(kind: Rule["kind"], previews: readonly (RulePreview | un
   const sum = (field: "confirmed" | "possible"): number => known.reduce((total, each) => total + each[field], 0);
   const [confirmed, possible] = [sum("confirmed"), sum("possible")];
   const notes = [...new Set(known.flatMap((preview) => preview.notes))];
-  if (confirmed + possible === 0) return ["No listed lock matches now. Rules also apply to future keys.", ...notes];
+  if (confirmed + possible === 0) return ["No listed lock is affected now. Rules also apply to future keys.", ...notes];
   if (kind === "not_locks") return [`${countOf(possible, "possible lock")} hidden. No key was changed.`, ...notes];
   const unchanged = confirmed === 0 ? "" : `, ${confirmed.toLocaleString("en-US")} already confirmed`;
   return [`${countOf(possible, "possible lock")} confirmed${unchanged}.`, ...notes];

@@ -45,6 +45,7 @@ async function addRule(pattern: string, { values, output, signal }: Arguments, s
     const {
       confirmed,
       possible,
+      overridden = 0,
       examples,
       exceptions = [],
       warnings,
@@ -52,12 +53,13 @@ async function addRule(pattern: string, { values, output, signal }: Arguments, s
     } = await session.call("GET /rules/preview", {
       query: { pattern, kind },
     });
-    output.note(`Matching locks: ${confirmed} confirmed, ${possible} possible.`);
+    const others = overridden > 0 ? `, ${overridden} under other rules` : "";
+    output.note(`Matching locks: ${confirmed} confirmed, ${possible} possible${others}.`);
     for (const name of examples) output.note(`  ${readableKey(name)}`);
     for (const note of notes) output.note(plain(note));
     for (const each of exceptions)
       output.note(`To spare its locks, first add a rule for: ${readableKey(each.pattern)}`);
-    if (confirmed + possible === 0 && warnings.length === 0)
+    if (confirmed + possible + overridden === 0 && warnings.length === 0)
       await noteNoMatch(pattern, { values, output, signal }, session);
     if (warnings.length > 0)
       throw new UsageError(`${plain(warnings.join(" "))} Nothing was saved. Add --yes to save the rule anyway.`);

@@ -26,10 +26,23 @@ export class LockRules {
     return this.#all;
   }
 
-  /** The most specific rule for a name. */
+  /** The most specific rule for a name. One that only confirms it gives way to a wider "locks" rule with settings. */
   match(resource: string): Rule | null {
-    for (const { rule, matches } of this.#matchers) if (matches(resource)) return rule;
-    return null;
+    let confirmation: Rule | null = null;
+    for (const { rule, matches } of this.#matchers) {
+      if (!matches(resource)) continue;
+      if (rule.kind === "not_locks") return confirmation ?? rule;
+      if (hasSettings(rule)) return rule;
+      confirmation ??= rule;
+    }
+    return confirmation;
+  }
+
+  /** The rules that take the place of one with settings, for some of the names that it matches. */
+  listOverrides(wider: Rule): Rule[] {
+    const isOverride = (rule: Rule): boolean => rule.kind !== wider.kind || hasSettings(rule);
+    const narrower = this.#all.slice(0, this.#all.indexOf(wider));
+    return narrower.filter((rule) => isOverride(rule) && isPatternWithin(rule.pattern, [wider.pattern]));
   }
 
   /** The runbook of the first lock that has one. */
@@ -52,6 +65,10 @@ export class LockRules {
     this.#listeners.add(listener);
     return () => void this.#listeners.delete(listener);
   }
+}
+
+function hasSettings({ expectedHoldMs, runbookUrl, intent }: Rule): boolean {
+  return (expectedHoldMs ?? runbookUrl ?? intent) !== undefined;
 }
 
 /**

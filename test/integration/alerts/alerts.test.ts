@@ -38,7 +38,8 @@ test("a silence covers only its own locks in a large group, and never hides an o
   const list = () => call("GET /alerts", {});
   const silence = (scope: object) => call("POST /alerts/mutes", { body: { ...scope, until: Date.now() + 600_000 } });
   await silence({ pattern: "lock:order:1??" });
-  await silence({ resource: "lock:order:*" });
+  await expect(silence({ resource: "lock:order:*" })).rejects.toThrow("send it as `pattern`");
+  await silence({ resource: "lock:order:???" });
   const token = randomUUID();
   await world.redis.mset(new Map(Array.from({ length: 30 }, (_, index) => [`lock:order:${100 + index}`, token])));
   await until(async () => (await list()).alerts.some(({ title }) => title.startsWith("30 ")), "the grouped alert");

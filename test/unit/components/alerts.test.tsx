@@ -1,10 +1,10 @@
-import { screen, waitFor } from "@testing-library/react";
+import { screen, waitFor, within } from "@testing-library/react";
 import userEvent from "@testing-library/user-event";
 import { afterEach, expect, it } from "vitest";
 import { AlertsSection } from "@/components/alerts/alerts-section";
 import { ALERT_CAUSES, type AlertList } from "@/lib/contract";
 import { clearBrowser, show, stubApi } from "../../support/browser/browser-rig";
-import { clusterOf } from "../../support/fakes/view-fixtures";
+import { causeList, causeOf, clusterOf } from "../../support/fakes/view-fixtures";
 
 const AT = 1_800_000_000_000;
 const LIST: AlertList = {
@@ -77,6 +77,46 @@ it("trims a space after a silence's pattern, which would match nothing", async (
   await waitFor(() =>
     expect(seen.find(({ method }) => method === "POST")?.body).toMatchObject({ pattern: "orders:*" }),
   );
+});
+
+it.each([
+  ["mail:*", { pattern: "mail:*" }],
+  ["App\\Mail:*", { pattern: "App\\\\Mail:*" }],
+  ["mail:what?", { resource: "mail:what?" }],
+])("in the default scope, the name %s silences %j", async (name, scope) => {
+  const seen = stubApi({
+    "GET /alerts": () => [LIST],
+    "GET /cluster": () => [clusterOf()],
+    "POST /alerts/mutes": () => [LIST],
+  });
+  show(<AlertsSection />);
+  await userEvent.click(await screen.findByRole("button", { name: "New silence…" }));
+  await userEvent.type(await screen.findByLabelText("Lock name"), name);
+  await userEvent.click(screen.getByRole("button", { name: "Silence" }));
+  await waitFor(() =>
+    expect(seen.find(({ method }) => method === "POST")?.body).toEqual({ until: expect.any(String), ...scope }),
+  );
+});
+
+it("lists the warnings that have not alerted, first those that will", async () => {
+  const warning = { kind: "stuck", severity: "warning" } as const;
+  const issues = [
+    causeOf({ ...warning, id: "1", names: "mail", pendingAlert: { inMs: null, reason: "its work is progressing." } }),
+    causeOf({ ...warning, id: "2", names: "export", pendingAlert: { inMs: 3.5 * 3_600_000 } }),
+    causeOf({ kind: "stuck", severity: "critical", id: "3", names: "report" }),
+  ];
+  stubApi({
+    "GET /alerts": () => [LIST],
+    "GET /cluster": () => [clusterOf()],
+    "GET /causes": () => [causeList(issues)],
+  });
+  show(<AlertsSection />);
+  const pending = within(await screen.findByRole("region", { name: "Pending alerts" }));
+  expect(pending.getAllByRole("listitem").map(({ textContent }) => textContent)).toEqual([
+    expect.stringMatching(/export.*Alerts in 3h.* if nothing changes\.$/),
+    expect.stringMatching(/mail.*Sends no alert: its work is progressing\.$/),
+  ]);
+  expect(pending.getByRole("link", { name: /export/ }).getAttribute("href")).toBe("/?cause=2");
 });
 
 it.each([

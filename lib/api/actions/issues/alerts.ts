@@ -46,7 +46,7 @@ const silenceBodySchema = z
     node: z.string().max(64).optional().describe("Silences alerts that are due to this node alone."),
     resource: resourceSchema
       .optional()
-      .describe("Exact name of the resource to silence; glob characters have no special meaning."),
+      .describe("Exact name of the resource to silence. A name with `*` is refused unless such a lock is known."),
     pattern: z
       .string()
       .min(1, "enter a pattern such as orders:*")
@@ -82,6 +82,8 @@ export const addSilence = endpoint("POST /alerts/mutes", {
     const cause = body.cause ?? encodeLockScope(body);
     const scope = decodeLockScope(cause);
     checkScope(cause, context.caller);
+    if (body.resource?.includes("*") && !isKnownLock(body.resource, context))
+      throw refusedField("body", "resource", body.resource, "no known lock has this exact name; send it as `pattern`");
     const at = Math.round(context.cluster.wallClock());
     if (until <= at || until > at + SILENCE_MS_MAX) {
       throw refusedField("body", "until", until, "must be a time within the next 30 days");
@@ -153,6 +155,13 @@ export const testWebhook = endpoint("POST /alerts/test", {
 function describeAlert(cause: string | null, { alerts }: AlertList): { readonly alert?: string } {
   const alert = alerts.find(({ id }) => id === cause);
   return alert === undefined ? {} : { alert: alert.title };
+}
+
+function isKnownLock(name: string, context: ActionContext): boolean {
+  const { names } = context.cluster.inventory;
+  const hasName = (locks: Iterable<{ readonly resource: string }>): boolean =>
+    Iterator.from(locks).some(({ resource }) => resource === name);
+  return keyFilterOf(context)(name) && (hasName(names.listNames()) || hasName(names.listRecentNames()));
 }
 
 function checkScope(cause: string | null, { person }: Caller): void {

@@ -95,7 +95,9 @@ async function buildPreview(query: Pick<Rule, "pattern" | "kind">, context: Acti
   const { cluster } = context;
   const { pattern, kind } = query;
   const replaces = cluster.rules.all.find((rule) => rule.pattern === pattern) ?? null;
-  const draft: Rule = { id: "", pattern, kind, expectedHoldMs: null, runbookUrl: null, author: "", time: 0 };
+  // The query has no settings, so one is assumed: the draft then also applies where a rule only confirms.
+  const expectedHoldMs = kind === "locks" ? 1 : null;
+  const draft: Rule = { id: "", pattern, kind, expectedHoldMs, runbookUrl: null, author: "", time: 0 };
   const rules = new LockRules([draft, ...cluster.rules.all.filter((rule) => rule !== replaces)]);
   const matches = globMatcher(pattern);
   const confirmed: string[] = [];
@@ -106,10 +108,17 @@ async function buildPreview(query: Pick<Rule, "pattern" | "kind">, context: Acti
   // Matches with a session's ID would reveal it letter by letter.
   const isReadable = (name: string): boolean => maySee(name) && maskSessionsFor(context.caller.person, name) === name;
   const applies = (name: string): boolean => matches(name) && rules.match(name) === draft && isReadable(name);
+  const overrides = new Set(rules.listOverrides(draft));
+  let overridden = 0;
   for (const { resource, confirmedBy } of cluster.inventory.names.listNames()) {
-    if (applies(resource))
-      (confirmedBy === null || undoesCycles(draft, resource, context) ? possible : confirmed).push(resource);
+    if (!matches(resource) || !isReadable(resource)) continue;
+    const rule = rules.match(resource) ?? draft;
+    if (rule !== draft) {
+      overrides.add(rule);
+      overridden += 1;
+    } else (confirmedBy === null || undoesCycles(draft, resource, context) ? possible : confirmed).push(resource);
   }
+  const overriding = [...overrides].map((rule) => rule.pattern).filter((each) => maySeePattern(each, maySee));
   const listed = new Set([...confirmed, ...possible]);
   const isUnlisted = (name: string): boolean => !listed.has(name) && rules.match(name) === draft;
   // A pattern without wildcards matches one key, so there is nothing more to find.
@@ -121,10 +130,11 @@ async function buildPreview(query: Pick<Rule, "pattern" | "kind">, context: Acti
   // Keys in other databases or outside the key patterns are not listed, with or without the rule.
   const mayMatchMore = !isFullyListed && mayLackLocks(scan, ["out_of_scope"]);
   const notes = [
+    ...(overriding.length > 0 ? [`More specific rules override this one, such as ${formatExamples(overriding)}.`] : []),
     ...(unlisted?.notes ?? []),
     ...(kind === "locks" && mayMatchMore ? ["The list is incomplete, so more locks may match."] : []),
   ];
-  const escaped = listed.size === 0 ? suggestEscaping(pattern) : undefined;
+  const escaped = listed.size + overridden === 0 ? suggestEscaping(pattern) : undefined;
   const warnings = [
     dataNames.length > 0 &&
       `This rule would confirm ${dataNames.length} ${dataNames.length === 1 ? "key whose name suggests" : "keys whose names suggest"} application data, such as ${formatExamples(dataNames)}.`,
@@ -142,6 +152,7 @@ async function buildPreview(query: Pick<Rule, "pattern" | "kind">, context: Acti
     ...hidden,
     confirmed: confirmed.length,
     possible: possible.length,
+    overridden,
     examples,
     replaces,
     warnings,

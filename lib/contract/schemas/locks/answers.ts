@@ -441,7 +441,7 @@ export const lockDetailSchema = lockSchema
     hasBaseline: z
       .boolean()
       .describe("Whether typical hold times are known. Without them, a lack of evidence is no all-clear."),
-    rule: ruleSchema.nullable().optional().describe("The most specific rule for the lock's name; null if none."),
+    rule: ruleSchema.nullable().optional().describe("The rule that applies to the lock's name; null if none."),
     mayNotBeLock: z.boolean().describe("The key exists and is only a possible lock."),
     oldHolderMayActForMs: remainingMs
       .nullable()

@@ -88,6 +88,7 @@ export const rulePreviewSchema = z
   .strictObject({
     confirmed: count.describe("Number of confirmed locks that the rule would apply to."),
     possible: count.describe("Number of possible locks that the rule would apply to."),
+    overridden: count.optional().describe("Number of matching locks to which a more specific rule applies instead."),
     examples: z.array(z.string()).describe("Some of the matching names."),
     replaces: ruleSchema.nullable().describe("The existing rule with this pattern; null if none."),
     exceptions: z

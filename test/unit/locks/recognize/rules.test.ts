@@ -12,6 +12,16 @@ test("the most specific rule applies", () => {
   expect(["b", "a:2", "a:1:lock", "a:1"].map((name) => rules.match(name)?.id)).toEqual(["*", "a:*", "a:*:lock", "a:1"]);
 });
 
+test("a mere confirmation hides no settings of a wider rule, and still overrides one that hides locks", () => {
+  const rules = new LockRules([
+    ...["a:1", "b:1"].map((pattern) => createRule(pattern)),
+    { ...createRule("a:2"), intent: "leader" },
+    { ...createRule("a:*"), expectedHoldMs: 60_000 },
+    { ...createRule("b:*"), kind: "not_locks" },
+  ]);
+  expect(["a:1", "a:2", "b:1", "b:2"].map((name) => rules.match(name)?.id)).toEqual(["a:*", "a:2", "b:1", "b:*"]);
+});
+
 test.each([
   ["locks", "leader", true],
   ["locks", "expire", true],
