@@ -81,16 +81,20 @@ export function findEarliestEnd(key: Departure, hold: HoldRecord, disruptions: r
  *
  * - It began by `at`, or up to `NOTICE_LATE_MS` later if `at` comes from a reading.
  * - It began shortly after `at`, while a report about the key was still unread (`isUnread`). That report may have been
- *   of a renewal, in which case the key still existed at the disruption.
+ *   of a renewal, in which case the key still existed at the disruption. It was of a later hold if a reading had found
+ *   the key gone before (`foundAt`). A flush can show in a reading that overtakes earlier reports, so there the order of
+ *   the two proves nothing.
  *
  * @param resource the key's name; without it, the second case does not apply
  */
 function isBetweenReadings(
-  { readAt, at, isReported }: Departure,
-  { from, to, unread }: ServerDisruption,
+  { readAt, at, isReported, foundAt = at }: Departure,
+  { kind, from, to, unread }: ServerDisruption,
   resource?: string,
 ): boolean {
-  const isUnread = resource !== undefined && unread?.has(resource) === true && from - at < RECORD_LATE_MS;
+  const reportedAt = resource === undefined ? undefined : unread?.get(resource);
+  const wasGone = foundAt < from - NOTICE_LATE_MS || (kind !== "flush" && foundAt < (reportedAt ?? foundAt));
+  const isUnread = reportedAt !== undefined && !wasGone && from - at < RECORD_LATE_MS;
   return readAt < to && (from <= at + (isReported ? 0 : NOTICE_LATE_MS) || isUnread);
 }
 

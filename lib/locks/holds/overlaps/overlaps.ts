@@ -129,14 +129,13 @@ export function listOverlaps(
 
 /**
  * The overlap of `unseen`, which only the former master of a failover had, with an earlier hold that still lasted on
- * the new master.
+ * the new master. A hold whose key went with the former master had ended there, or `unseen` would have been refused.
  */
 function findOverlapWithEarlier(unseen: HoldRecord, all: readonly HoldRecord[]): Overlap | null {
   const { startedAt, releasedAt, loss } = unseen;
-  const first = all.findLast(
-    (each) =>
-      each.kind === "hold" && !isUnseenLoss(each) && each.startedAt <= startedAt && findValidUntil(each) > startedAt,
-  );
+  const first = all
+    .filter((each) => each.kind === "hold" && !isUnseenLoss(each) && each.mayBeLostBy !== "failover")
+    .findLast((each) => each.startedAt <= startedAt && findValidUntil(each) > startedAt);
   if (first === undefined || releasedAt === null) return null;
   const until = Math.min(findValidUntil(first), releasedAt);
   const activeAt = isProvenOverlap(first, unseen) ? Math.min(until, first.provenUntil ?? until) : null;

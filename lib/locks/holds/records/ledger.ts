@@ -38,7 +38,10 @@ export class HoldLedger {
   readonly #budget = new HoldBudget();
   /** The class in which each hold was last offered; `stored` or `notable stored` once it was admitted. */
   readonly #offers = new WeakMap<HoldEntry, HoldClass | "stored" | "notable stored">();
-  /** Stored holds that last, with the time of their last write. */
+  /**
+   * Stored holds that last, with the time of their last write. A notable hold that the budget has refused waits here
+   * too, and is stored if it lasts until its turn, so that it keeps its age through a restart.
+   */
   readonly #lasting = new Map<HoldEntry, number>();
   readonly #changed = new Set<HoldEntry>();
   readonly #ended: HoldEntry[] = [];
@@ -63,6 +66,8 @@ export class HoldLedger {
     this.#offers.set(entry, isStored ? (isNotable || before === "notable stored" ? "notable stored" : "stored") : kind);
     if (isStored && this.#changed.size < 2 * CHANGED_MAX) this.#changed.add(entry);
     else if (isStored && !this.#changed.has(entry)) countDrops("hold_records");
+    else if (!isStored && isNotable && hold.end === null && this.#lasting.size < LASTING_MAX)
+      this.#lasting.set(entry, now);
   }
 
   /** Marks a hold that was read from the database as stored. */
@@ -115,8 +120,14 @@ export class HoldLedger {
    * @param isLast returns all ended holds at once, and every stored hold that still lasts
    */
   take(now: number, epochOffsetMs: number, isLast = false): HoldChanges {
-    for (const [entry, writtenAt] of this.#lasting)
-      if (isLast || now - writtenAt >= REFRESH_MS) this.#changed.add(entry);
+    for (const [entry, writtenAt] of this.#lasting) {
+      const isStored = this.#isStored(entry);
+      if (!isStored && entry.hold.record.end !== null) this.#lasting.delete(entry);
+      else if (isLast || now - writtenAt >= REFRESH_MS) {
+        if (!isStored) this.#offers.set(entry, "notable stored");
+        this.#changed.add(entry);
+      }
+    }
     const stored = [...this.#changed].map((entry) => {
       const hold = toRecord(entry.hold);
       if (hold.end === null && (this.#lasting.has(entry) || this.#lasting.size < LASTING_MAX))

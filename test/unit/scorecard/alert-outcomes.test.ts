@@ -1,0 +1,98 @@
+import { expect, onTestFinished, test, vi } from "vitest";
+import { describePendingAlert, type Rule } from "@/lib/contract";
+import { LockRules } from "@/lib/locks";
+import { describeEnd, readHolderAlerts, readHolds, readIssues } from "@/test/support/scorecard/observe";
+import type { SimulatedMaster } from "@/test/support/scorecard/simulated-master";
+import { Simulation } from "@/test/support/scorecard/simulation";
+
+function simulate(setup: Partial<ConstructorParameters<typeof Simulation>[0]>): Simulation {
+  const simulation = new Simulation({ nodeCount: 1, library: "unidentified", ...setup });
+  onTestFinished(() => simulation.stopConsole());
+  return simulation;
+}
+
+test.each(["stops", "crashes"])("1,400 stuck locks keep their age when the console %s", async (how) => {
+  const simulation = simulate({ rules: { "job:*": 10 } });
+  const first = await simulation.startConsole();
+  const worker = simulation.worker("jobs", { isBackground: true });
+  await simulation.advanceTo(1);
+  for (let id = 0; id < 1400; id += 1) worker.acquire(`job:${id}`, { ttl: 3600 });
+  await simulation.advanceTo(how === "stops" ? 20 : 80);
+  first.stop();
+  simulation.storeHolds(first, how === "stops");
+  const next = await simulation.startConsole();
+  await simulation.advanceTo(simulation.now + 3);
+  const { locks } = await simulation.clock.until(next.list({ q: "is:stuck", sort: "resource", limit: 2000 }));
+  expect(locks.length).toBe(1400);
+});
+
+test("a confirmed name is stuck after the expected hold time of a wider rule", async () => {
+  const simulation = simulate({});
+  const rule: Rule = {
+    id: "",
+    pattern: "",
+    kind: "locks",
+    expectedHoldMs: null,
+    runbookUrl: null,
+    author: "",
+    time: 0,
+  };
+  const rules = new LockRules([
+    { ...rule, pattern: "reconcile:eu" },
+    { ...rule, pattern: "reconcile:*", expectedHoldMs: 60_000 },
+  ]);
+  const inventory = simulation.createInventory({ rules });
+  onTestFinished(() => inventory.stop());
+  await simulation.clock.until(inventory.start());
+  simulation.at(1, () => simulation.worker("eu").acquire("reconcile:eu", { ttl: 3600 }));
+  await simulation.advanceTo(70);
+  expect(await readIssues(simulation, inventory)).toMatchObject([{ kind: "stuck", severity: "critical" }]);
+});
+
+test.each([
+  { holdTime: 0.06, lastAge: 0.01 },
+  { holdTime: 0.7, lastAge: 0.01 },
+  { holdTime: 0.7, lastAge: 0.08 },
+])("holds of $holdTime s that followed each other on a failed primary are no overlap: $lastAge", async (each) => {
+  const { holdTime, lastAge } = each;
+  const simulation = simulate({ library: "engine" });
+  const inventory = await simulation.startConsole();
+  const master = simulation.masters[0] as SimulatedMaster;
+  const workers = [simulation.worker("a"), simulation.worker("b")];
+  const starts = Array.from({ length: Math.ceil(4 / holdTime) }, (_, index) => 1 + index * (holdTime + 0.005));
+  for (const [index, start] of starts.entries())
+    simulation.at(start, () => workers[index % 2]?.acquire("lock:busy", { ttl: 10, releaseAfter: holdTime }));
+  const killedAt = Math.max(...starts) + lastAge;
+  simulation.at(killedAt - 1.5, () => master.cutReplication());
+  await simulation.advanceTo(killedAt);
+  const finishedBy = simulation.wallClock() - 300 - 2000 * holdTime;
+  simulation.restartNodes("a", { isFailover: true }, 3);
+  // As behind Sentinel, where the console knows until when the former primary may have granted locks.
+  const [status, writableUntil] = [master.status.bind(master), simulation.clock.now() + 100];
+  const formerMaster = { replacedAt: writableUntil + 2900, writableUntil };
+  vi.spyOn(master, "status").mockImplementation(() => ({ ...status(), ...(master.isUp && { formerMaster }) }));
+  await simulation.advanceTo(killedAt + 12);
+
+  expect(await readHolderAlerts(simulation, inventory)).toEqual([]);
+  expect(simulation.incidents.list()).toEqual([]);
+  const holds = await readHolds(simulation, inventory, "lock:busy");
+  const finished = holds.filter(({ startedAt }) => startedAt < finishedBy);
+  expect(new Set(finished.map(describeEnd))).toEqual(new Set(["released"]));
+});
+
+test("a killed worker's lock with too few holds for a baseline says that no alert comes, and what would help", async () => {
+  const simulation = simulate({});
+  const inventory = await simulation.startConsole();
+  const worker = simulation.worker("export");
+  for (let run = 0; run < 7; run += 1)
+    simulation.at(1 + 5 * run, () => worker.acquire("lock:export", { ttl: 3600, releaseAfter: 2 }));
+  simulation.at(40, () => worker.acquire("lock:export", { ttl: 3600 }).kill());
+  simulation.at(45, () => simulation.retryUnseen("lock:export"));
+  await simulation.advanceTo(14 * 60);
+  const { severity, pendingAlert } = await simulation.clock.until(inventory.lookup.detail("lock:export"));
+  expect(severity).toBe("warning");
+  expect(pendingAlert && describePendingAlert(pendingAlert)).toMatch(/^Sends no alert: .*A rule with an expected hold/);
+  expect(await readIssues(simulation, inventory)).toMatchObject([{ severity: "warning", pendingAlert }]);
+  await simulation.advanceTo(30 * 60);
+  expect(await readIssues(simulation, inventory)).toMatchObject([{ severity: "warning" }]);
+});
