@@ -52,11 +52,11 @@ export class ProgressKeys {
       for (const resource of this.#entries.keys()) if (!this.#rows.all.has(resource)) this.#entries.delete(resource);
       return Array.from(this.#entries.keys(), (resource) => ({ resource }));
     };
-    const list = (isUnusual: boolean): Iterable<LockRow> =>
-      this.#rows.groups.select(
-        (row) => isHeld(row.verdict) && !row.isLikeData && isUnusual === row.evidence.length > 0,
-      );
-    const isDue = (row: LockRow): boolean => now - (row.firstSeenAt ?? now) >= HELD_MS && !this.#entries.has(row.resource);
+    const list = (isUnusual: boolean): Iterable<LockRow | null> =>
+      this.#rows.groups
+        .select((row) => isHeld(row.verdict) && !row.isLikeData && isUnusual === row.evidence.length > 0)
+        .map((row) => (now - (row.firstSeenAt ?? now) >= HELD_MS ? row : null));
+    const isDue = (row: LockRow): boolean => !this.#entries.has(row.resource);
     const rows = [
       ...this.#reporting.take(now, listReporting),
       ...this.#unusual.take(now, () => list(true), isDue),

@@ -4,7 +4,9 @@ import type { LockRow } from "./row";
 /** The most locks that one call of `take` may skip. This bounds the processor time. */
 const SKIPPED_MAX = 500;
 
-type Round = Iterable<Pick<LockRow, "resource">>;
+/** Null stands for a lock that the list has already ruled out, which spares looking it up. */
+type Listed = Pick<LockRow, "resource"> | null;
+type Round = Iterable<Listed>;
 
 /**
  * Visits a list of locks round-robin, one batch per call. A round is one pass through the list, and rounds start at
@@ -14,7 +16,7 @@ export class Rotation {
   readonly #rows: LockRows;
   readonly #batchSize: number;
   readonly #everyMs: number;
-  #cursor: Iterator<Pick<LockRow, "resource">> | null = null;
+  #cursor: Iterator<Listed> | null = null;
   #nextRoundAt = Number.NEGATIVE_INFINITY;
 
   constructor(rows: LockRows, batchSize: number, everyMs = 0) {
@@ -34,7 +36,7 @@ export class Rotation {
         this.#nextRoundAt = now + this.#everyMs;
       }
       const next = this.#cursor.next();
-      const row = next.done ? undefined : this.#rows.find(next.value.resource);
+      const row = next.done || next.value === null ? undefined : this.#rows.find(next.value.resource);
       if (next.done) this.#cursor = null;
       else if (row !== undefined && matches(row)) batch.add(row);
       else skipped += 1;
