@@ -121,7 +121,7 @@ describe("the history page", () => {
   it("opens a flush with links to the locks that were lost in it", async () => {
     const holds = [{ id: "orders%3A42", resource: "orders:42", fingerprint: "8f3a91c2" }];
     open([{ id: "1", kind: "flush", nodes: ["a"], at: AT, until: AT, lost: 3, holds }]);
-    await userEvent.click(await screen.findByText("3 locks lost, including orders:42"));
+    await userEvent.click(await screen.findByText("3 locks lost (orders:42)"));
     expect((await screen.findByRole("link", { name: "orders:42" })).getAttribute("href")).toBe("/locks/orders%3A42");
     expect(screen.getByText("2 locks not listed")).toBeTruthy();
   });

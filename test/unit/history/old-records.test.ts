@@ -1,11 +1,12 @@
 import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterEach, beforeEach, expect, test } from "vitest";
+import { afterEach, beforeEach, expect, onTestFinished, test } from "vitest";
 import { listAuditFields, listRestorable } from "@/components/history/audit-fields";
 import { type AuditEntry, auditEntrySchema, toApiHold } from "@/lib/contract";
 import { Store } from "@/lib/database";
 import { DatabaseAuditLog } from "@/lib/history";
+import { readServerEvents } from "@/lib/history/past/server-events";
 import { decodeHold } from "@/lib/history/holds/hold-rows";
 import { addLostOutcomes, entriesByLock, readAction, readRestored } from "@/lib/locks/holds/removals/operator-actions";
 
@@ -162,4 +163,38 @@ test("a large file is taken over whole", async () => {
   const record = await open();
   expect(await record.list({ limit: 10_000 })).toHaveLength(8000);
   await record.close();
+});
+
+// Stored format: later versions must read these samples unchanged. The first is of 0.14, which recorded no fates.
+const SERVER_EVENTS = [
+  `{"id":"1799430000000-restart-a","kind":"restart","nodes":["a"],"at":1799430000000,"until":1799430001000,"lost":1,"holds":[{"id":"job","resource":"job","fingerprint":"1c77d0ab"}]}`,
+  `{"id":"1799436438615-failover-main","kind":"failover","nodes":["main"],"at":1799436438615,"until":1799436443786,"lost":1,"fates":{"lost":1,"gone":1,"back":1,"kept":1},"holds":[{"id":"nightly","resource":"nightly","fingerprint":"88a3ee7e","fate":"gone","followedAfterMs":6454},{"id":"job","resource":"job","fingerprint":"7348c5e4","fate":"lost"},{"id":"job","resource":"job","fingerprint":"837e5cc5","fate":"back"},{"id":"mail","resource":"mail","fingerprint":"8f65e5b4","fate":"kept"}]}`,
+];
+
+test("server events with and without fates open whole, and why tells them", async () => {
+  const store = await Store.open({ kind: "file", path: join(folder, "a.db") }, { cluster: "main", console: "a:1" });
+  onTestFinished(() => store.close());
+  const written = SERVER_EVENTS.map((event) => JSON.parse(event));
+  const rows = written.map(({ id, kind, at, until }, index) => ({ id, kind, at, until, event: SERVER_EVENTS[index] }));
+  await store.database
+    .insertInto("server_events")
+    .values(rows.map((row) => ({ ...row, cluster: "main", console: "a:1" })) as never)
+    .execute();
+  const events = await readServerEvents(store, { from: 0, to: 1_800_000_000_000 }, EVERY_KEY);
+  expect(events).toMatchObject(written.toReversed());
+  expect(events.map((event) => summarizeFates([event]))).toEqual([
+    "another holder followed on nightly; 1 lock lost, 1 gone, 1 back, 1 kept",
+    "1 lock lost (job)",
+  ]);
+
+  const pastOf = (name: string) =>
+    ({
+      holds: [],
+      serverEvents: events.map((event) => ({ ...event, holds: event.holds.filter((hold) => hold.resource === name) })),
+    }) as never;
+  expect(describeFates(pastOf("nightly"), false)).toEqual([
+    expect.stringMatching(/^Its hold in the failover at .*: another holder followed 6(\.\d)?s later; gone, or released/),
+  ]);
+  expect(adviseOnPast(pastOf("nightly"), false)).toContain("compare its runs with the failover");
+  expect([describeFates(pastOf("mail"), false), adviseOnPast(pastOf("mail"), false)]).toEqual([[], null]);
 });

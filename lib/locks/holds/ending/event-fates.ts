@@ -179,7 +179,8 @@ function decideFate(hold: HoldState, disruptions: readonly ServerDisruption[], k
     ending?.departures.some((each) => each.node === node && each.readAt > to) === true;
   const elsewhere = ending?.departures.filter((key) => disruptions.every(({ node }) => node !== key.node)) ?? [];
   if (!isLoss && (disruptions.every(wasRead) || elsewhere.length >= quorum)) return "kept";
-  const goneAt = Math.min(...disruptions.map(({ to }) => to));
+  // Unless the loss is proven, the key may have survived until a release that came before the node was read.
+  const goneAt = isLoss ? Math.min(...disruptions.map(({ to }) => to)) : endOf(hold);
   const mayBeTaken = isLoss || record.mayBeLostBy !== null;
   const wasReliedOn = claims > 0 || (finishedAt ?? goneAt) > goneAt + TIMING_ERROR_MS;
   return mayBeTaken && record.client !== null && wasReliedOn ? "lost" : "gone";
