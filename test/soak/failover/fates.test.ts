@@ -98,7 +98,10 @@ test.for(SEEDS)("a Sentinel failover's record agrees with the workers' logs: see
       "nobody followed": listed.some((hold) => hold.followedAfterMs !== undefined) && !hasSuccessor,
     };
     for (const [fault, applies] of Object.entries(faults))
-      if (applies) errors.push(`${resource}: ${fault} ${JSON.stringify([at - killedAt, (releasedAt ?? 0) - killedAt, replicated.has(token), listed])}`);
+      if (applies)
+        errors.push(
+          `${resource}: ${fault} ${JSON.stringify([at - killedAt, (releasedAt ?? 0) - killedAt, replicated.has(token), listed])}`,
+        );
   }
   console.log(seed, JSON.stringify(failover?.fates));
   expect(errors).toEqual([]);

@@ -3,11 +3,12 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, onTestFinished, test } from "vitest";
 import { listAuditFields, listRestorable } from "@/components/history/audit-fields";
-import { type AuditEntry, auditEntrySchema, toApiHold } from "@/lib/contract";
+import { adviseOnPast, describeFates } from "@/lib/cli/explanations/ran-twice";
+import { type AuditEntry, auditEntrySchema, EVERY_KEY, summarizeFates, toApiHold } from "@/lib/contract";
 import { Store } from "@/lib/database";
 import { DatabaseAuditLog } from "@/lib/history";
-import { readServerEvents } from "@/lib/history/past/server-events";
 import { decodeHold } from "@/lib/history/holds/hold-rows";
+import { readServerEvents } from "@/lib/history/past/server-events";
 import { addLostOutcomes, entriesByLock, readAction, readRestored } from "@/lib/locks/holds/removals/operator-actions";
 
 let folder: string;
@@ -178,7 +179,7 @@ test("server events with and without fates open whole, and why tells them", asyn
   const rows = written.map(({ id, kind, at, until }, index) => ({ id, kind, at, until, event: SERVER_EVENTS[index] }));
   await store.database
     .insertInto("server_events")
-    .values(rows.map((row) => ({ ...row, cluster: "main", console: "a:1" })) as never)
+    .values(rows.map((row) => ({ ...row, cluster: "main", console: "a:1", revision: 1 })) as never)
     .execute();
   const events = await readServerEvents(store, { from: 0, to: 1_800_000_000_000 }, EVERY_KEY);
   expect(events).toMatchObject(written.toReversed());
@@ -193,7 +194,9 @@ test("server events with and without fates open whole, and why tells them", asyn
       serverEvents: events.map((event) => ({ ...event, holds: event.holds.filter((hold) => hold.resource === name) })),
     }) as never;
   expect(describeFates(pastOf("nightly"), false)).toEqual([
-    expect.stringMatching(/^Its hold in the failover at .*: another holder followed 6(\.\d)?s later; gone, or released/),
+    expect.stringMatching(
+      /^Its hold in the failover at .*: another holder followed 6(\.\d)?s later; gone, or released/,
+    ),
   ]);
   expect(adviseOnPast(pastOf("nightly"), false)).toContain("compare its runs with the failover");
   expect([describeFates(pastOf("mail"), false), adviseOnPast(pastOf("mail"), false)]).toEqual([[], null]);
