@@ -14,10 +14,12 @@ import {
   describeClient,
   EVIDENCE_KINDS,
   type Evidence,
+  FAMILY_LOCKS_MAX,
   ISSUE_KINDS,
   type Issue,
   lockIdsOf,
   orderOf,
+  type PendingAlert,
   rankSeverity,
   toApiConnection,
   VERDICTS,
@@ -32,7 +34,7 @@ import { investigate, toAdvice } from "../assess/plan";
 import type { LockRow } from "../rows/row";
 import { joinRows, type RowGroup } from "../rows/row-groups";
 import { countStatuses } from "../rows/status-counts";
-import { encodeConnection, NAMED_MAX, selectFirst } from "../rows/traits";
+import { compareAges, encodeConnection, NAMED_MAX, selectFirst } from "../rows/traits";
 import type { IssueAges } from "./issue-ages";
 import { listNodeIssues, listServerIssues, type NodeIssue } from "./node-issues";
 
@@ -77,6 +79,7 @@ export interface IssueContext {
   adviseLock(lock: LockRow, showsAddresses?: boolean): Advice;
   diagnose(lock: LockRow): Diagnosis;
   countWaiting(lock: LockRow): Waiting | null;
+  findPendingAlert(lock: LockRow): PendingAlert | undefined;
   findLostVotes(nodes: readonly string[], itemsMax: number): Issue["lostVotes"];
 }
 
@@ -269,6 +272,7 @@ function describeGroup(group: Group, all: readonly LockRow[], itemsMax: number, 
     statuses: statuses.length > 1 ? statuses : undefined,
     since: issueContext.toEpoch(group.since),
     past: describePast(locks, issueContext),
+    pendingAlert: trouble === null && group.severity === "warning" ? findFirstAlert(locks, issueContext) : undefined,
     waiting: sumWaiting(locks.map(issueContext.countWaiting)),
     locks: all.length,
     locksListedSeparately: group.locksListedSeparately,
@@ -308,6 +312,17 @@ function describeGroup(group: Group, all: readonly LockRow[], itemsMax: number, 
     freeFromMs: Number.isFinite(freeAt) ? Math.max(0, Math.round(freeAt - now)) : null,
     items: first.map(({ resource, fingerprint }) => ({ ...lockIdsOf(resource), resource, fingerprint })),
   };
+}
+
+/** The earliest alert among the first locks, the oldest and the longest warned of; or else why the first sends none. */
+function findFirstAlert(locks: readonly LockRow[], { findPendingAlert }: IssueContext): PendingAlert | undefined {
+  const likely = new Set([
+    ...locks.slice(0, NAMED_MAX),
+    ...selectFirst(locks, FAMILY_LOCKS_MAX, compareAges),
+    ...selectFirst(locks, 1, (a, b) => (a.assessment.issue?.since ?? 0) - (b.assessment.issue?.since ?? 0)),
+  ]);
+  const pending = [...likely].flatMap((lock) => findPendingAlert(lock) ?? []);
+  return pending.sort((a, b) => (a.inMs ?? Number.MAX_VALUE) - (b.inMs ?? Number.MAX_VALUE))[0];
 }
 
 function describeExposed(parts: NonNullable<Group["exposed"]>): Issue["exposed"] {
