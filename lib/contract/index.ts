@@ -3,6 +3,7 @@
 
 export { globMatcher, suggestsData } from "@/lib/masters/layouts";
 export * from "./helpers/duration";
+export * from "./helpers/loopback";
 export * from "./helpers/maps";
 export * from "./helpers/moment";
 export * from "./helpers/serial-queue";
@@ -31,6 +32,7 @@ export * from "./logic/names/family";
 export { hasCredentials, maskRandomParts } from "./logic/names/holder-name";
 export * from "./logic/names/readable-key";
 export * from "./logic/names/resource-id";
+export * from "./logic/names/session-formats";
 export * from "./logic/search/exact-name";
 export * from "./logic/search/holder-search";
 export * from "./logic/search/list-view";
@@ -41,6 +43,7 @@ export * from "./logic/visibility";
 export * from "./logic/wording/action-results";
 export * from "./logic/wording/action-words";
 export * from "./logic/wording/cause-words";
+export * from "./logic/wording/event-fates";
 export * from "./logic/wording/explain-overlaps";
 export * from "./logic/wording/joined-trace";
 export * from "./logic/wording/progress";
