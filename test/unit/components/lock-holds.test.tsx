@@ -124,6 +124,7 @@ describe("the holds on a lock's page", () => {
       nodes: [node],
       at,
       until: at,
+      holds: [],
     });
     open({ ...OVERLAPPING, serverEvents: [restart("a", ago(16)), restart("b", ago(18)), restart("c", ago(900))] });
     await screen.findByText("Servers");

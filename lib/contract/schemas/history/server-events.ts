@@ -46,7 +46,12 @@ export const serverEventSchema = z
       .describe("Of a failover in a Redis Cluster or behind Sentinel: addresses of the old and the new primaries."),
     lost: count.describe("Number of holds of confirmed locks that are known to have been lost in the event."),
     fates: z
-      .strictObject({ lost: count, gone: count, back: count, kept: count })
+      .strictObject({
+        lost: count.describe("Gone while an engine client relied on them."),
+        gone: count.describe("Gone, and a release cannot be ruled out."),
+        back: count.describe("Had ended, and their keys returned."),
+        kept: count.describe("Held afterward."),
+      })
       .optional()
       .describe("Of a restart or failover: the number of holds with each fate. Very short holds may be missing."),
     holds: z.array(eventHoldSchema).describe("Up to 500 holds, worst first. Without `fates`, only lost ones."),
