@@ -6,7 +6,7 @@ const ALERTS_MAX = 500;
 /** Silenced issues leave the remaining room to the others. */
 const SILENCED_MAX = 400;
 
-interface Admission {
+interface AlertSlots {
   readonly own: readonly IssueFacts[];
   readonly overflow: readonly IssueFacts[];
   /** An issue has joined the overflow. */
@@ -25,7 +25,7 @@ export function admitIssues(
   issues: readonly IssueFacts[],
   { alerts, overflowing }: Before,
   { overflowId, isCovered }: { readonly overflowId: string; readonly isCovered: (name: string) => boolean },
-): Admission {
+): AlertSlots {
   const open = new Set(alerts.filter(isOpen).map(({ id }) => id));
   const stored = alerts.find(({ id, goneAt }) => id === overflowId && goneAt === null);
   const isSilenced = ({ locks }: IssueFacts): boolean => locks.every(({ resource }) => isCovered(resource));

@@ -1,7 +1,7 @@
 import { describeLoss, type Fault, nextSerial } from "@/lib/engine/core";
 import { isDenied } from "../connection/denial";
 import { MARKER_KEY } from "../scripts/keys";
-import type { Admission } from "../scripts/votes";
+import type { GuardReply } from "../scripts/votes";
 import { performance } from "../timers";
 import type { GuardInput, NodeAutoGuard, Route } from "./auto-guard";
 import type { Guard } from "./guard";
@@ -64,7 +64,7 @@ export class NodeGuard {
   readonly #guard: Guard;
   readonly #time: ServerTime;
   readonly #identity: () => ServerIdentity;
-  #admission: Admission | null = null;
+  #admission: GuardReply | null = null;
   /** Of the server that replied with `#admission`. */
   #runId: string | null = null;
   /** Monotonic. */
@@ -153,7 +153,7 @@ export class NodeGuard {
   }
 
   /** As `learn`, for the reply to a change by an operator. */
-  learnChange(admission: Admission): Fault {
+  learnChange(admission: GuardReply): Fault {
     this.#changedAt = performance.now();
     return this.learn(admission);
   }
@@ -164,14 +164,14 @@ export class NodeGuard {
    * @param sentAt when the check was sent, monotonic
    * @returns whether the reply counts
    */
-  learnCheck(admission: Admission, sentAt: number): boolean {
+  learnCheck(admission: GuardReply, sentAt: number): boolean {
     if (sentAt < this.#changedAt) return false;
     this.learn(admission);
     return true;
   }
 
   /** Stores the reply of the guard script. @returns it as a fault */
-  learn(admission: Admission): Fault {
+  learn(admission: GuardReply): Fault {
     if (admission.word === "stale") {
       return { kind: "error", reason: "stale: the request arrived after its timeout and was ignored" };
     }

@@ -6,7 +6,7 @@ import { whileAnswering } from "../connection/time-limit";
 import { BOOTSTRAP, DRAIN, UNDRAIN } from "../lua/scripts.generated";
 import type { BootstrapAnswer, DrainAnswer } from "../master";
 import { runScript, type Script } from "../scripts/script";
-import { admissionOf, faultOf, UNEXPECTED } from "../scripts/votes";
+import { faultOf, parseGuardReply, UNEXPECTED } from "../scripts/votes";
 import { performance } from "../timers";
 import type { NodeGuard } from "./node-guard";
 
@@ -73,7 +73,7 @@ async function change(
   if (received.kind === "timeout") return received;
   const reply = guard.auto?.read(received, input, performance.now()).reply ?? received;
   if (reply.kind !== "answer") return faultOf(reply);
-  const admission = admissionOf(reply.value);
+  const admission = parseGuardReply(reply.value);
   if (admission === null) return UNEXPECTED;
   // Now, since the next check may be late, and until then the node would seem to be as it was.
   const fault = guard.learnChange(admission);

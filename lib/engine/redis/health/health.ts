@@ -22,7 +22,7 @@ import type { MasterStatus } from "../master";
 import { AUTO_MARKER_KEY } from "../scripts/keys";
 import { runScript, type Script } from "../scripts/script";
 import { LOCK_SCRIPTS } from "../scripts/verbs";
-import { admissionOf } from "../scripts/votes";
+import { parseGuardReply } from "../scripts/votes";
 import { systemClock } from "../system";
 import { performance, wallNow } from "../timers";
 import {
@@ -406,7 +406,7 @@ export class Health {
     const onQuarantine = this.#unsafePeriods.beginQuarantine();
     const sentAt = performance.now();
     const reply = await runScript(reads.send, ADMIT, { keys, args: [this.#unsafePeriods.cause ?? "", 0, ...args] });
-    const admission = reply.kind === "answer" ? admissionOf(reply.value) : null;
+    const admission = reply.kind === "answer" ? parseGuardReply(reply.value) : null;
     if (admission !== null) {
       if (this.guard.learnCheck(admission, sentAt) && admission.word !== "stale") onQuarantine();
     } else if (reply.kind === "error") this.guard.noteRefusal(reply.reason);

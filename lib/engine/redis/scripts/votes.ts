@@ -3,7 +3,7 @@ import type { Reply } from "../connection/connection";
 import { fingerprintOf } from "../fingerprint";
 
 /** The reply of the restart guard: why a script did not vote, or the state of the marker. */
-export interface Admission {
+export interface GuardReply {
   readonly word: string;
   readonly number: number;
   readonly text: string;
@@ -17,7 +17,7 @@ export type Verdict =
   | ({ readonly kind: "refused" } & Obstacle)
   | { readonly kind: "missing"; readonly resource: string }
   /** The restart guard refused: nothing was done. */
-  | { readonly kind: "barred"; readonly admission: Admission };
+  | { readonly kind: "barred"; readonly admission: GuardReply };
 
 /** Shared, because nearly every reply is 0. */
 const CODE_0: Verdict = { kind: "code", code: 0 };
@@ -30,7 +30,7 @@ export function verdictOf(reply: Reply, resources: readonly string[]): Verdict |
   if (typeof value === "number") return { kind: "code", code: value };
   if (!Array.isArray(value)) return UNEXPECTED;
   if (value[0] === 0) {
-    const admission = admissionOf(value);
+    const admission = parseGuardReply(value);
     return admission === null ? UNEXPECTED : { kind: "barred", admission };
   }
   const resource = resources[Number(value[0]) - 1];
@@ -43,7 +43,7 @@ export function verdictOf(reply: Reply, resources: readonly string[]): Verdict |
 }
 
 /** Parses a reply of the restart guard; null when it is something else. */
-export function admissionOf(words: unknown): Admission | null {
+export function parseGuardReply(words: unknown): GuardReply | null {
   if (!Array.isArray(words) || words.length !== 5) return null;
   const [, word, number, text, longestTtlMs] = words as readonly unknown[];
   if (!(word instanceof Buffer) || !(text instanceof Buffer)) return null;
@@ -94,7 +94,7 @@ export function voteOf(
 }
 
 /** The fault for a script that could not issue a fence. */
-export function fenceFault({ number, text }: Admission): Fault {
+export function fenceFault({ number, text }: GuardReply): Fault {
   const minutes = Math.round(number / 60_000);
   switch (text) {
     case "client":

@@ -8,7 +8,7 @@ import { BATCH } from "../lua/scripts.generated";
 import type { Script } from "../scripts/script";
 import { UNEXPECTED } from "../scripts/votes";
 import { nextTick, performance } from "../timers";
-import { type Admission, type Item, inputOfBatch, inputOfOne } from "./items";
+import { type Item, inputOfBatch, inputOfOne, type VoteContext } from "./items";
 
 /**
  * Keys per call at most. This limits how long the server is blocked: a key takes a few microseconds, whatever its value, since long values are never
@@ -31,7 +31,7 @@ function endTurns(): void {
   for (const endTurn of callbacks) endTurn();
 }
 
-export interface BatcherSetup extends Admission {
+export interface BatcherSetup extends VoteContext {
   readonly guard: Pick<NodeGuard, "wordsOfVote" | "auto">;
   readonly connection: Pick<Connection, "call" | "together">;
   /** False: each request is sent alone, at once. */

@@ -18,7 +18,7 @@ export interface VoteInput extends ScriptInput {
 }
 
 /** What one node adds to its votes. */
-export interface Admission {
+export interface VoteContext {
   readonly guard: Pick<NodeGuard, "wordsOfVote">;
   /** Latest time of execution of a vote, on the server's clock; 0 = any. */
   notAfter(item: Item): number;
@@ -79,7 +79,7 @@ export function itemOf(verb: Verb, asked: Request, sink: VoteSink<AnyVote>): Ite
 }
 
 /** For the script of the request's own verb. */
-export function inputOfOne(item: Item, { guard, notAfter }: Admission): VoteInput {
+export function inputOfOne(item: Item, { guard, notAfter }: VoteContext): VoteInput {
   const { verb, keys, asked, ttlMs } = item;
   if (!verb.isVote) return { keys, args: [asked.token], guard: NO_VOTES };
   const admission = guard.wordsOfVote(notAfter(item), asked.serial);
@@ -91,7 +91,7 @@ export function inputOfOne(item: Item, { guard, notAfter }: Admission): VoteInpu
 }
 
 /** For `lua/batch.lua`, which takes runs of requests that differ only in keys and tokens. */
-export function inputOfBatch(items: readonly Item[], { guard, notAfter }: Admission): VoteInput {
+export function inputOfBatch(items: readonly Item[], { guard, notAfter }: VoteContext): VoteInput {
   const keys: Argument[] = [];
   const runs: { readonly first: Item; readonly tokens: string[] }[] = [];
   for (const item of items) {
