@@ -1,7 +1,7 @@
 // Reads an `.env` file. Next's own reader ends a value at the first `#`, which URLs of nodes contain.
 
 import { isSetting } from "./names";
-import { bareText, FENCE, FENCE_MISTAKE, QUOTED } from "./quotes";
+import { bareText, CODE_BLOCK, CODE_BLOCK_MISTAKE, QUOTED } from "./quotes";
 import type { Variables } from "./setting";
 
 const LINE = new RegExp(
@@ -35,7 +35,7 @@ export function parseEnvFile(
     const at = (sentence: string) => `line ${content.slice(0, index).split("\n").length}: ${sentence}`;
     if (name === undefined) {
       if (/^\s*(#|;|\/\/|$)/.test(line)) last = "";
-      else if (FENCE.test(line) && isSetting(last)) errors.push(at(`${FENCE_MISTAKE}.`));
+      else if (CODE_BLOCK.test(line) && isSetting(last)) errors.push(at(`${CODE_BLOCK_MISTAKE}.`));
       else if (PROXY_VARIABLE.test(last) && !/^\s*(export\s+)?redlock_|\bredis[a-z+]*:\/\//i.test(line))
         warnings.push(at("ignored: expected NAME=value. Quote multi-line values."));
       // After a variable of another program it may be the rest of its list.

@@ -1,7 +1,7 @@
 // Locates errors in JSON settings. The messages of JSON.parse quote the text, which may hold secrets, and not all have a position.
 
 import { iterator, type ObjectNode, parse } from "@humanwhocodes/momoa";
-import { FENCE, FENCE_MISTAKE } from "./quotes";
+import { CODE_BLOCK, CODE_BLOCK_MISTAKE } from "./quotes";
 
 /** Position and cause of the first syntax error, without any of the text. */
 export function describeSyntaxError(text: string): string {
@@ -21,7 +21,7 @@ function findCause(before: string, rest: string): string {
   if (structure.includes('"'))
     return rest < " " ? "a closing quote is missing, or a string contains a tab" : "write a backslash as \\\\";
   if (/^(\/[/*]|#)/.test(rest)) return "JSON does not allow comments";
-  if (FENCE.test(rest)) return FENCE_MISTAKE;
+  if (CODE_BLOCK.test(rest)) return CODE_BLOCK_MISTAKE;
   if (/^['`‘’“”„]/.test(rest)) return "use straight double quotes";
   if (/^[,:\]}]/.test(rest)) return `unexpected "${rest[0]}"`;
   if (/[S\d\]}]$|(true|false|null)$/.test(structure)) return "a comma, colon or closing bracket is missing";

@@ -26,8 +26,8 @@ const LONE_QUOTE = new RegExp(`(?<![^\\s,;])[${OPENING}]|[${CLOSING}](?![^\\s,;]
 const INVISIBLE = /[\u00AD\u200B\u2060\uFEFF]/g;
 
 /** A line that opens or closes a code block in Markdown. It is often copied along with the settings. */
-export const FENCE = /^\s*(```|~~~)\w*\s*(\n|$)/;
-export const FENCE_MISTAKE = "remove the lines of the Markdown code fence";
+export const CODE_BLOCK = /^\s*(```|~~~)\w*\s*(\n|$)/;
+export const CODE_BLOCK_MISTAKE = "remove the lines of the Markdown code fence";
 
 /** A value without surrounding spaces and quotes, comments, and a comma or semicolon at the end. */
 export function bareText(text: string): string {

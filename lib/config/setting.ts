@@ -3,7 +3,7 @@
 import type * as z from "zod";
 import { describeFileError } from "@/lib/engine/node-url";
 import { mayHoldPassword } from "./pasted-nodes";
-import { bareText, FENCE, FENCE_MISTAKE, hasLoneQuote } from "./quotes";
+import { bareText, CODE_BLOCK, CODE_BLOCK_MISTAKE, hasLoneQuote } from "./quotes";
 
 export type Variables = Readonly<Record<string, string | undefined>>;
 
@@ -118,7 +118,7 @@ export function readText({ variable, secret, shared }: Setting, env: Variables, 
   }
   try {
     const content = context.readFile(path);
-    if (FENCE.test(content)) return fail(`${fileVariable} points to ${path}: ${FENCE_MISTAKE}.`);
+    if (CODE_BLOCK.test(content)) return fail(`${fileVariable} points to ${path}: ${CODE_BLOCK_MISTAKE}.`);
     const skippedLines = content.split("\n").findIndex((line) => !/^\s*(#|$)/.test(line));
     context.files?.set(variable, { path, skippedLines: Math.max(0, skippedLines) });
     if (content.trim() === "") context.empty?.add(variable);

@@ -14,7 +14,7 @@ import { Holds } from "../holds/holds";
 import { type NodeKeys, toNodeKeys } from "../holds/observation";
 import type { ListConflicts } from "../holds/overlaps/list-conflicts";
 import { findRenewedOverlap, type Overlap, recallRenewedOverlap } from "../holds/overlaps/overlaps";
-import { findForcedClaims, findMarkerProof, hasReturned, listForced } from "../holds/removals/forced-tokens";
+import { findForcedClaims, findRevokeProof, hasReturned, listForced } from "../holds/removals/forced-tokens";
 import { gatherMissedKeys } from "../holds/removals/old-keys";
 import { findRestartDoubts } from "../holds/validity/restart-doubt";
 import { findLostHold } from "../holds/validity/validity";
@@ -191,7 +191,7 @@ export class LockInspector {
       hasProgress: verdict.kind !== "free" && this.#parts.progressKeys.find(resource) !== undefined,
       pastProof: hasPast ? (wasCycled ? "cycles" : "behavior") : null,
       hasRetries: this.#parts.traces.confirms(resource, verdict.fingerprint),
-      revokedProof: findMarkerProof(forced, verdict.fingerprint),
+      revokedProof: findRevokeProof(forced, verdict.fingerprint),
       storedProof: this.#parts.holds.findStoredProof(resource, states),
     });
     return { resource, states, before, known, verdict, recognition, proof, vacancy };

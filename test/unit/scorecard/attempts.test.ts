@@ -169,7 +169,7 @@ test.each(["cde", "cd"])(
       clientSilenceMs: 0,
       dataWarning: null,
       isOneServer: false,
-      isMarker: false,
+      isRevokeMarker: false,
       isConsoleLock: false,
       nodes: keys as never,
       ages: { forceExpires: [], now: 0 } as never,

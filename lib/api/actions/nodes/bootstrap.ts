@@ -5,7 +5,7 @@ import type { ActionContext } from "../context";
 import { reasonSchema } from "../input";
 import { recorded } from "../record";
 
-const MARKERS = ["redlock:{guard}:losses", "redlock:{guard}:node"];
+const GUARD_MARKERS = ["redlock:{guard}:losses", "redlock:{guard}:node"];
 const NAMES_MAX = 3;
 
 export const bootstrapAnswerSchema = z
@@ -50,7 +50,7 @@ export const bootstrap = endpoint("POST /cluster/bootstrap", {
       );
       const admitted = nodes.filter((node) => node.admitted).length;
       return {
-        answer: { nodes, keys: MARKERS },
+        answer: { nodes, keys: GUARD_MARKERS },
         outcome: `admitted ${admitted} of ${nodes.length}`,
         details: { nodes },
       };

@@ -57,11 +57,11 @@ export function describeTarget(
     const isChanged = node.hasTarget && selected.includes(node) && target.check.findDecision(node).kind !== "keep";
     return { ...key, hasTarget: node.hasTarget, isChanged };
   });
-  const isMarker = identity?.recognition.id === REVOKED_LAYOUT_ID;
+  const isRevokeMarker = identity?.recognition.id === REVOKED_LAYOUT_ID;
   const dataWarning = findDataWarning(target);
   const clientSilenceMs =
     client === null ? Number.POSITIVE_INFINITY : cluster.inventory.clients.measureSilenceMs(client.id);
-  const facts = { verb, fingerprint, client, clientSilenceMs, dataWarning, isOneServer, isMarker, nodes, ages };
+  const facts = { verb, fingerprint, client, clientSilenceMs, dataWarning, isOneServer, isRevokeMarker, nodes, ages };
   // A command or a second console knows only the locks that a console has left to expire.
   const isLeftByConsole = detail.purpose === "expire" && client?.name === CONSOLE_CLIENT_NAME;
   const isConsoleLock = isLeftByConsole || cluster.holdings.isOwn(fingerprint);

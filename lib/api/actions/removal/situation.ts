@@ -42,7 +42,7 @@ export interface SituationFacts {
   /** Its library locks on one server, so a quorum does not matter. */
   readonly isOneServer: boolean;
   /** The value is what a revoke wrote. */
-  readonly isMarker: boolean;
+  readonly isRevokeMarker: boolean;
   /** A console holds it for someone else, so its signs of life say nothing about their work. */
   readonly isConsoleLock: boolean;
   /** The nodes that decide who holds the lock, as just read. */
@@ -200,11 +200,11 @@ function describeAbsence({ lock, client, isListedHolder }: Subject): { sentence:
 }
 
 function possiblyActive(subject: Subject): SituationStatement | null {
-  const { lock, isListedHolder, isMarker } = subject;
+  const { lock, isListedHolder, isRevokeMarker } = subject;
   if (!isListedHolder || lock.purpose === "unique") return null;
   const isExplained = alive(subject) !== null || absent(subject) !== null;
   // Nobody renews a revoke's marker.
-  const renewal = isExplained || isMarker ? null : describeLastRenewal(lock);
+  const renewal = isExplained || isRevokeMarker ? null : describeLastRenewal(lock);
   const signs = [
     renewal,
     lock.holder?.connection?.status === "open" && { fact: "The holder's connection is open.", label: "connected" },
@@ -298,20 +298,20 @@ function listOtherHolderKeys({ lock, nodes }: Subject): SituationFacts["nodes"] 
   return keys.length >= quorumOf(nodes.length) ? keys : [];
 }
 
-function describeWorker({ lock, isListedHolder, isMarker }: Subject): string {
-  if (isMarker) return "the old holder, which was revoked, is still";
+function describeWorker({ lock, isListedHolder, isRevokeMarker }: Subject): string {
+  if (isRevokeMarker) return "the old holder, which was revoked, is still";
   if (lock.purpose === "unique") return "the job is still queued or";
   if (lock.purpose === "shared") return "the holders of this shared lock are";
   return isListedHolder ? "the holder is" : "the client with this token is";
 }
 
-function successor({ nodes, ages, fingerprint, isMarker }: Subject): SituationStatement | null {
+function successor({ nodes, ages, fingerprint, isRevokeMarker }: Subject): SituationStatement | null {
   const { forceExpires, now } = ages;
   // One without an outcome may still be running, or may have changed nothing.
   const latest = forceExpires.find(({ outcome }) => outcome !== NO_OUTCOME);
   const keys = nodes.filter(({ isChanged, age }) => isChanged && age !== "old");
   const isRemoved = keys.some((key) => forceExpires.some((removal) => isRemovedEngineToken(key, removal)));
-  if (latest === undefined || keys.length === 0 || isMarker || isRemoved) return null;
+  if (latest === undefined || keys.length === 0 || isRevokeMarker || isRemoved) return null;
   if (now - latest.at > SOON_MS && nodes.every(({ unfinished }) => unfinished === undefined)) return null;
   const wasFree = ({ node }: { readonly node: string }): boolean =>
     latest.nodes.some((each) => each.node === node && (each.result === "deleted" || each.result === "gone"));

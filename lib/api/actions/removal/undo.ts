@@ -118,15 +118,15 @@ export function prepareUndo(
   const value = swappable ?? (target.isNumber ? Buffer.from(node?.key?.value ?? "", "latin1") : null);
   const earlier = keys.removedValues.find(resource);
   // A marker is no value to restore. The copy from before its revoke stays.
-  const isMarker = identity?.recognition.id === REVOKED_LAYOUT_ID;
-  const first = isMarker && value !== null && earlier?.marker?.equals(value) ? earlier : undefined;
+  const isRevokeMarker = identity?.recognition.id === REVOKED_LAYOUT_ID;
+  const first = isRevokeMarker && value !== null && earlier?.marker?.equals(value) ? earlier : undefined;
   const isRestorable = node !== undefined && counted.length === 1 && value !== null && !isLibraryLock;
   const needsAdmin = findMayBeData(target)?.needsAdmin === true;
   const reports = keys.countReports(node?.master.id ?? "", resource) + 1;
   return (results, marker) => {
     if (!results.some(mayHaveChanged)) return {};
     if (!dryRun) keys.removedValues.forget(resource);
-    if (!isRestorable || (isMarker && first === undefined)) return {};
+    if (!isRestorable || (isRevokeMarker && first === undefined)) return {};
     if (context.caller.isDirect) return { undo: "no_copy" };
     if (dryRun) return { undo: "available" };
     const undoId = context.cluster.newId();

@@ -35,7 +35,7 @@ export function findForceExpire(forced: Forced, fingerprint: string | null): Tok
  * The proof that a revoked lock keeps, given the fingerprint of its marker; null for any other fingerprint. The audit
  * log lacks the original proof, so this is `client` if the holder was identified, and otherwise `behavior`.
  */
-export function findMarkerProof(forced: Forced, fingerprint: string | null): Confirmation | null {
+export function findRevokeProof(forced: Forced, fingerprint: string | null): Confirmation | null {
   const token = forced.find(({ replacement }) => replacement !== null && replacement === fingerprint);
   return token === undefined ? null : token.client ? "client" : "behavior";
 }

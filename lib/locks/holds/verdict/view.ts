@@ -45,7 +45,7 @@ function verdictAt(states: readonly NodeKeyState[], context: ViewContext, known:
     hasPerhapsVote ||= isPerhapsVote;
     return isPerhapsVote && reading.isEnough !== true ? { kind: "unknown", reason } : { ...reading, mayVote: false };
   });
-  const verdict = verdictOf(readings, { votingNodes, holder: findTokenBesideMarker(states) ?? known.holder });
+  const verdict = verdictOf(readings, { votingNodes, holder: findTokenBesideRevoke(states) ?? known.holder });
   if (
     verdict.kind === "leftover" &&
     known.claims.some(({ kind, fingerprint }) => kind === "subset" && fingerprint === verdict.fingerprint)
@@ -58,7 +58,7 @@ function verdictAt(states: readonly NodeKeyState[], context: ViewContext, known:
 }
 
 /** A client's token on a lock that also has a revoke's marker. If either may hold the lock, the client counts. */
-function findTokenBesideMarker(states: readonly NodeKeyState[]): string | undefined {
+function findTokenBesideRevoke(states: readonly NodeKeyState[]): string | undefined {
   if (!states.some(isRevoked)) return undefined;
   return (
     states.find(({ key, silent }) => silent === null && key !== null && !isRevoked({ key }))?.key?.fingerprint ??
@@ -116,7 +116,7 @@ function recognitionByForm(
     if (key === null || key.recognition === null || key.recognition.counts !== undefined) continue;
     if (key.fingerprint === fingerprint) return key.recognition;
     // A marker says nothing about a client's key beside it.
-    if (!isRevoked({ key }) || findTokenBesideMarker(states) === undefined) anybodys ??= key.recognition;
+    if (!isRevoked({ key }) || findTokenBesideRevoke(states) === undefined) anybodys ??= key.recognition;
   }
   if (anybodys !== null) return anybodys;
   // A replica agrees with its master on every key.
