@@ -56,6 +56,13 @@ export type Judgement =
    */
   | { readonly kind: "unconfirmed"; readonly finding: string };
 
+/** What a reading on which the nodes disagree needs before it is stored. */
+export type Recheck =
+  | { readonly kind: "none" }
+  | { readonly kind: "second_reading" }
+  /** This is the second reading. It must have the `finding` of the one before it. */
+  | { readonly kind: "same_finding"; readonly finding: string };
+
 /**
  * The listed locks, with one *row* each. Stores each reading as the current hold and the row, without I/O.
  * `inspector.ts` assesses the reading, and defines the terms.
@@ -119,14 +126,12 @@ export class LockStore {
    * 6. It is held, and `focus` does not need it: `same`.
    *
    * @param asRead the key on each node, as the mirror has it
-   * @param confirmed the `finding` of the previous, unconfirmed reading; false without one; true to store without a
-   * second reading
    */
   judge(
     resource: string,
     asRead: readonly NodeKeyState[],
     context: ViewContext,
-    confirmed: string | boolean,
+    recheck: Recheck = { kind: "none" },
     changes: readonly KeyChange[] = [],
   ): Judgement {
     const before = this.rows.all.get(resource);
@@ -153,9 +158,9 @@ export class LockStore {
     const isUnread = verdict.kind === "possibly_held" && verdict.votes === 0;
     if (before === undefined && isUnread && this.holds.listStates(resource).at(-1)?.isObserved === false)
       return { kind: "same" };
-    if (confirmed !== true && needsSecondReading(counted)) {
+    if (recheck.kind !== "none" && needsSecondReading(counted)) {
       const finding = `${verdict.kind} ${states.map(({ silent, key }) => (silent === null ? key?.fingerprint : "?"))}`;
-      if (finding !== confirmed) return { kind: "unconfirmed", finding };
+      if (recheck.kind === "second_reading" || finding !== recheck.finding) return { kind: "unconfirmed", finding };
     }
 
     const traced = context.holders?.compare(resource, states) ?? null;

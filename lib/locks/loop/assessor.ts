@@ -53,7 +53,7 @@ export class Assessor {
   async refresh(resources: readonly string[], isCertain: boolean): Promise<void> {
     const { mirror, reader, publisher } = this.#parts;
     await mirror.reread(resources).catch((error) => reader.noteFailure(error));
-    publisher.publish(resources, () => isCertain);
+    publisher.publish(resources, () => ({ kind: isCertain ? "none" : "second_reading" }));
   }
 
   /** Assesses the waiting locks for at most one turn. Never rejects. */

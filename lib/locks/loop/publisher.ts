@@ -2,7 +2,7 @@ import { resourceIdOf, type Scan, type StreamEvents } from "@/lib/contract";
 import { type Clock, sleep } from "@/lib/engine/core";
 import type { Failures } from "../common/failures";
 import { shareRuns } from "../common/shared-work";
-import type { LockStore } from "../diagnose/lock-store";
+import type { LockStore, Recheck } from "../diagnose/lock-store";
 import type { LockRow } from "../diagnose/rows/row";
 import type { ViewContext } from "../observe/context";
 import type { KeyChange } from "../observe/mirror/column";
@@ -14,6 +14,7 @@ const SECOND_READING_MS = 60;
 /** A lock that changes hands all the time is shown as it is after this many readings. */
 const READINGS_MAX = 15;
 const READ_KEYS_MAX = 500;
+const SECOND_READING: Recheck = { kind: "second_reading" };
 
 export type LockDifference = StreamEvents["locks"];
 
@@ -90,13 +91,8 @@ export class Publisher {
     this.#awaitingSecondReading.clear();
   }
 
-  /**
-   * Assesses locks from the mirror, and notifies the listeners.
-   *
-   * @param confirm decides what happens to a lock on which the nodes disagree. True publishes it at once, false waits
-   * for a second reading, and a finding publishes it if this reading has the same one.
-   */
-  publish(resources: readonly string[], confirm: (resource: string) => string | boolean = () => false): void {
+  /** Assesses locks from the mirror, and notifies the listeners. */
+  publish(resources: readonly string[], findRecheck: (resource: string) => Recheck = () => SECOND_READING): void {
     if (this.#isStopped) return;
     const { mirror, store } = this.#setup;
     this.#setup.checkServers();
@@ -116,7 +112,7 @@ export class Publisher {
       // so it runs again after `judge`, which may remove the lock from the list.
       mirror.admission.review(resource);
       const states = mirror.columns.map((column, index) => column.stateOf(resource, roundTripsMs[index] ?? null));
-      const judgement = store.judge(resource, states, context, confirm(resource), this.#changes.get(resource));
+      const judgement = store.judge(resource, states, context, findRecheck(resource), this.#changes.get(resource));
       if (judgement.kind === "postponed") {
         this.#setup.postpone(resource);
         return;
@@ -156,7 +152,8 @@ export class Publisher {
       if (!(await this.#setup.mirror.reread([...slice.keys()]))) continue;
       this.publish([...slice.keys()], (resource) => {
         const doubt = slice.get(resource);
-        return doubt !== undefined && (doubt.readings >= READINGS_MAX || doubt.finding);
+        if (doubt === undefined) return SECOND_READING;
+return doubt.readings >= READINGS_MAX ? { kind: "none" } : { kind: "same_finding", finding: doubt.finding };
       });
     }
   });

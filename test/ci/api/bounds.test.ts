@@ -62,7 +62,7 @@ test("rows that wait for the database are bounded", async () => {
 test("holds that wait to be recorded are bounded", () => {
   const store = newLockStore();
   const dropped = fill("settling_holds", 100_002, (name) => {
-    for (const key of ["aaaaaaaa@9000", "-"]) store.judge(name, statesAt(0, key), contextAt(0, 1), true);
+    for (const key of ["aaaaaaaa@9000", "-"]) store.judge(name, statesAt(0, key), contextAt(0, 1));
   });
   expect(dropped).toBe(4);
 });

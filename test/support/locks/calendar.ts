@@ -151,7 +151,7 @@ export class Calendar {
       resource,
       [{ node, key: held?.key ?? null, silent: null, roundTripMs: 1 }],
       context,
-      true,
+      { kind: "none" },
       changes,
     );
     const severity = this.#store.rows.all.get(resource)?.severity;

@@ -46,7 +46,7 @@ function judgeAll(locks: number): readonly BenchRow[] {
     const cpu = process.cpuUsage();
     let changed = 0;
     for (const [index, states] of readings.entries()) {
-      if (store.judge(names[index] ?? "", states, context, true).kind === "changed") changed += 1;
+      if (store.judge(names[index] ?? "", states, context).kind === "changed") changed += 1;
     }
     const { user, system } = process.cpuUsage(cpu);
     return { what: `judging ${locks} locks: ${what}`, costUsPerLock: rounded((user + system) / locks), changed };

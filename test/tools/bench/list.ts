@@ -89,7 +89,7 @@ function judge(store: LockStore, index: number, version: number, context: ViewCo
     const key = isThere ? { type: "string", fingerprint, recognition: null, ...times } : null;
     return { node, key, silent: null, roundTripMs: 0.4 };
   });
-  store.judge(`orders:${index}:step`, states, context, true);
+  store.judge(`orders:${index}:step`, states, context);
 }
 
 /** Milliseconds of processor time, since elapsed time also contains the work of other processes. */

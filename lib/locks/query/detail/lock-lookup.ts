@@ -428,7 +428,7 @@ export class LockLookup {
     const last = this.#findStoredHold(resource);
     if (freshness.isOpen || last === undefined) return;
     if (states.some(({ key }) => key?.fingerprint === last.fingerprint || hasSharerOf(last, key?.recognition?.sharers)))
-      store.judge(resource, states, freshness.context(), true);
+      store.judge(resource, states, freshness.context());
   }
 
   /** The lock's last hold, if it is unknown whether that has ended. */

@@ -48,7 +48,7 @@ export class OpenedKeys {
     const context = this.#context();
     const store = this.#keys.get(resource)?.store ?? new LockStore({ isShared, listsEverything: true, maxTtlMs: null });
     setBounded(this.#keys, resource, { store, until: context.now + FOLLOWED_MS }, OPENED_KEYS_MAX);
-    store.judge(resource, states, context, true);
+    store.judge(resource, states, context);
     const { hold, heldMs } = store.inspector.inspect(resource, context, states).facts;
     const { firstSeenAt, renewals, lastRenewedAt, rhythm } = hold;
     // Readings alone do not show whether a new TTL belongs to a new hold.
@@ -78,7 +78,7 @@ export class OpenedKeys {
       // A request has added a later reading meanwhile.
       if (entry === undefined || entry.until - FOLLOWED_MS > startedAt) continue;
       const states = byNode.flatMap((read) => read[index] ?? []);
-      entry.store.judge(resource, states, context, true);
+      entry.store.judge(resource, states, context);
     }
   }
 

@@ -218,9 +218,9 @@ test("nodes that did not respond are told apart from nodes that disagree", () =>
 
 test("in an outage, restoring the nodes waits if a running node has lost the holder's key", () => {
   const store = newLockStore();
-  store.judge("r", statesAt(0, "A@1080000 A@1080000 A@1080000 ? ?"), contextAt(0, 3), true);
+  store.judge("r", statesAt(0, "A@1080000 A@1080000 A@1080000 ? ?"), contextAt(0, 3));
   const [states, context] = [statesAt(1000, "A@1079000 A@1079000 - ? ?"), contextAt(1000, 3)];
-  store.judge("r", states, context, true);
+  store.judge("r", states, context);
   const { facts, assessment } = store.inspector.inspect("r", context, states);
   expect(advise(facts, assessment).nextStep).toMatch(/^Before you restore a node, .* let its validity end/);
 });
@@ -235,9 +235,9 @@ test.each([
   [onAll("A@1080000"), "?A@1080000 ?A@1080000 ?A@1080000 A@1080000 A@1080000", "Restore at least 1 node."],
 ])("in an outage, a lock's first step is that of the Overview: %s, then %s", (before, during, step) => {
   const store = newLockStore();
-  store.judge("r", statesAt(0, before), contextAt(0), true);
+  store.judge("r", statesAt(0, before), contextAt(0));
   const context = contextAt(1000, during.split(" ").filter((word) => !word.startsWith("?")).length);
-  store.judge("r", statesAt(1000, during), context, true);
+  store.judge("r", statesAt(1000, during), context);
   const { facts, assessment } = store.inspector.inspect("r", context, statesAt(1000, during));
   expect(advise(facts, assessment).nextStep).toBe(`${step} ${BEFORE_EMPTY_START}`);
 });

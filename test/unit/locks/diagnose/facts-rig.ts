@@ -14,7 +14,7 @@ export const OVERDUE = {
 export function factsOf(text: string, changes: FactChanges = {}): LockFacts {
   const store = newLockStore();
   const states = statesAt(0, text);
-  store.judge("r", states, contextAt(0), true);
+  store.judge("r", states, contextAt(0));
   const { facts } = store.inspector.inspect("r", contextAt(0), states);
   return {
     ...facts,

@@ -103,9 +103,7 @@ function watch(holders: Record<string, string>, waiters: Record<string, string> 
           store.judge(
             resource,
             statesAt(now, onAll(`${id}${turn}@${900_000 + (isRenewing ? now : 0)}`)),
-            context(),
-            true,
-          );
+            context());
         notify();
       }
     },

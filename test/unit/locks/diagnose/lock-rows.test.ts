@@ -47,7 +47,7 @@ test("a list that is kept up to date is the list made anew", async () => {
         const context = contextAt(now + Math.floor(lifeMs / 2), votingNodes);
         now = context.now;
         const apply = (store: LockStore): void => {
-          store.judge(resource, states, read, true);
+          store.judge(resource, states, read);
           reassessAll(store, context);
         };
         history.push(apply);
@@ -73,7 +73,7 @@ test("what a page shows of a row is what it was filtered by", () => {
   const store = newLockStore();
   for (let index = 0; index < 200; index += 1) {
     const word = ["t@3000", "t", "-"][index % 3];
-    store.judge(`r${index}`, statesAt(1000, `t@2000 t@${1500 + index} ${word} - ?`), contextAt(1000), true);
+    store.judge(`r${index}`, statesAt(1000, `t@2000 t@${1500 + index} ${word} - ?`), contextAt(1000));
   }
   for (let now = 1000; now < 3200; now += 211) {
     const context = contextAt(now);
@@ -89,11 +89,11 @@ test("what a page shows of a row is what it was filtered by", () => {
 test("a lock becomes a problem by waiting alone, in its own list and in the count", () => {
   const store = newLockStore();
   for (const at of [0, 200, 400, 600, 800]) {
-    store.judge("r:2", statesAt(at, onAll("t@300000")), contextAt(at), true);
-    store.judge("r:2", statesAt(at, onAll("-")), contextAt(at + 100), true);
+    store.judge("r:2", statesAt(at, onAll("t@300000")), contextAt(at));
+    store.judge("r:2", statesAt(at, onAll("-")), contextAt(at + 100));
   }
   store.holds.settle(1000, true);
-  store.judge("r:1", statesAt(1000, onAll("t@300000")), contextAt(1000), true);
+  store.judge("r:1", statesAt(1000, onAll("t@300000")), contextAt(1000));
   const page = (now: number, q: string) => {
     reassessAll(store, contextAt(now));
     return pageOf(store, locksQuerySchema.parse({ q }), contextAt(now));
@@ -108,7 +108,7 @@ test("a list stays right when half of the locks change between two questions", (
   const context = contextAt(1000);
   const change = (from: number, to: number, token: string) => {
     for (let index = from; index < to; index += 2)
-      store.judge(`r${index}`, statesAt(1000, onAll(token)), context, true);
+      store.judge(`r${index}`, statesAt(1000, onAll(token)), context);
   };
   const names = () => pageOf(store, locksQuerySchema.parse({ sort: "holder", limit: "1000" }), context).locks;
   change(0, 600, "b");

@@ -1,6 +1,6 @@
 import { monotonicMs, nodeId } from "@/lib/engine/core";
 import { toLockState } from "@/lib/locks/diagnose/lock-state";
-import { LockStore } from "@/lib/locks/diagnose/lock-store";
+import { LockStore , type Recheck } from "@/lib/locks/diagnose/lock-store";
 import { describeTimeline } from "@/lib/locks/holds/records/timeline";
 import type { ViewContext } from "@/lib/locks/observe/context";
 import type { NodeKeyState } from "@/lib/locks/observe/mirror/key-state";
@@ -46,9 +46,9 @@ export function judged(
   resource: string,
   states: readonly NodeKeyState[],
   context: ViewContext,
-  confirmed: string | boolean = true,
+  recheck?: Recheck,
 ) {
-  const judgement = store.judge(resource, states, context, confirmed);
+  const judgement = store.judge(resource, states, context, recheck);
   return judgement.kind === "changed" ? { ...judgement, view: store.published(resource, context) } : judgement;
 }
 
@@ -59,7 +59,7 @@ export function viewOf(store: LockStore, resource: string, states: readonly Node
 
 /** Assesses every listed lock again from its last reading, as the loop does when time passes. */
 export function reassessAll(store: LockStore, context: ViewContext): void {
-  for (const { resource, states } of [...store.rows.all.values()]) store.judge(resource, states, context, true);
+  for (const { resource, states } of [...store.rows.all.values()]) store.judge(resource, states, context);
 }
 
 export function timelineOf(store: LockStore, now: number, resource = "r") {

@@ -1,6 +1,6 @@
 import { beforeEach, describe, expect, test, vi } from "vitest";
 import { monotonicMs } from "@/lib/engine/core";
-import { LockStore } from "@/lib/locks/diagnose/lock-store";
+import { LockStore , type Recheck } from "@/lib/locks/diagnose/lock-store";
 import type { ViewContext } from "@/lib/locks/observe/context";
 import type { NodeKeyState } from "@/lib/locks/observe/mirror/key-state";
 import { contextAt, judged, newLockStore, onAll, statesAt, timelineOf } from "./lock-store-rig";
@@ -12,18 +12,20 @@ beforeEach(() => {
   now = 1000;
 });
 
-function judge(text: string, confirmed: string | boolean = false, resource = "r") {
-  return judgeAgain(statesAt(now, text), {}, confirmed, resource);
+const AT_ONCE: Recheck = { kind: "none" };
+
+function judge(text: string, recheck: Recheck = { kind: "second_reading" }, resource = "r") {
+  return judgeAgain(statesAt(now, text), {}, recheck, resource);
 }
 
 /** Judges what was read before, as of now. */
 function judgeAgain(
   known: readonly NodeKeyState[],
   more: Partial<ViewContext> = {},
-  confirmed: string | boolean = true,
+  recheck: Recheck = AT_ONCE,
   resource = "r",
 ) {
-  return judged(store, resource, known, { ...contextAt(now), ...more }, confirmed);
+  return judged(store, resource, known, { ...contextAt(now), ...more }, recheck);
 }
 
 describe("what is published", () => {
@@ -42,7 +44,7 @@ describe("what is published", () => {
   });
 
   test("an acquire that reaches one node after another, which is no renewal", () => {
-    judge("t@9000 t@9000 t@9000 - -", true);
+    judge("t@9000 t@9000 t@9000 - -", AT_ONCE);
     expect(judge("t@9000 t@9000 t@9000 t@9600 t@9700")).toMatchObject({ kind: "changed", view: { renewals: 0 } });
   });
 
@@ -74,8 +76,8 @@ describe("what is published", () => {
     if (first.kind !== "unconfirmed") throw new Error(`published as ${first.kind}`);
     expect(store.rows.all.size).toBe(0);
     now += 60;
-    expect(judge("t@9000 t@9000 u@9000 - -", first.finding).kind).toBe("unconfirmed");
-    expect(judge("t@9000 t@9000 - - -", first.finding)).toMatchObject({
+    expect(judge("t@9000 t@9000 u@9000 - -", { kind: "same_finding", finding: first.finding }).kind).toBe("unconfirmed");
+    expect(judge("t@9000 t@9000 - - -", { kind: "same_finding", finding: first.finding })).toMatchObject({
       kind: "changed",
       view: { verdict: "leftover" },
     });
@@ -88,7 +90,7 @@ describe("what is published", () => {
   });
 
   test("what the console itself did, without a second look", () => {
-    expect(judge("t@9000 t@9000 - - -", true)).toMatchObject({ kind: "changed", view: { verdict: "leftover" } });
+    expect(judge("t@9000 t@9000 - - -", AT_ONCE)).toMatchObject({ kind: "changed", view: { verdict: "leftover" } });
   });
 
   test("silent nodes, with what the others say", () => {
@@ -129,7 +131,7 @@ describe("what is published", () => {
     expect(judge(all)).toMatchObject({ kind: "changed", view: { verdict: "held" } });
     now += 2500;
     expect(store.takeDue(now)).toEqual([]);
-    judge("t@9000 t@9000 t@9000 - -", true);
+    judge("t@9000 t@9000 t@9000 - -", AT_ONCE);
     const texts = timelineOf(store, now).map(({ text }) => text);
     expect(texts).toEqual(["First seen, held on 5 of 5 nodes.", "Changed from held to at risk on 3 of 5 nodes."]);
   });
@@ -137,7 +139,7 @@ describe("what is published", () => {
   test("keys that run out one after another are no silence", () => {
     judge("t@9000 t@9000 t@9000 t@4000 t@4000");
     now = 4500;
-    judge("t@9000 t@9000 t@9000 t@4000 t@4000", true);
+    judge("t@9000 t@9000 t@9000 t@4000 t@4000", AT_ONCE);
     expect(timelineOf(store, now).at(-1)?.text).toBe("Changed from held to at risk on 3 of 5 nodes.");
   });
 
@@ -147,8 +149,8 @@ describe("what is published", () => {
       ...state,
       key: state.key && { ...state.key, valueKind: "other" as const },
     }));
-    expect(store.judge("greeting", text, contextAt(1000), true).kind).toBe("same");
-    expect(judge("t@9000 t@9000 t@9000 - -", true)).toMatchObject({ view: { layout: { id: "redlock-unknown" } } });
+    expect(store.judge("greeting", text, contextAt(1000)).kind).toBe("same");
+    expect(judge("t@9000 t@9000 t@9000 - -", AT_ONCE)).toMatchObject({ view: { layout: { id: "redlock-unknown" } } });
   });
 });
 
@@ -195,23 +197,23 @@ describe("what nobody touched", () => {
 
   test("is judged when time has added to the evidence", () => {
     for (let count = 0; count < 5; count += 1) {
-      judge(onAll("t@900000"), true, "r:1");
+      judge(onAll("t@900000"), AT_ONCE, "r:1");
       now += 100;
-      judge(onAll("-"), true, "r:1");
+      judge(onAll("-"), AT_ONCE, "r:1");
     }
     store.holds.settle(now, true);
     const long = statesAt(now, onAll("u@900000"));
-    judgeAgain(long, {}, true, "r:1");
+    judgeAgain(long, {}, AT_ONCE, "r:1");
     now += 30_000;
-    const judged = judgeAgain(long, {}, true, "r:1");
+    const judged = judgeAgain(long, {}, AT_ONCE, "r:1");
     expect(judged).toMatchObject({ kind: "changed", view: { evidence: [{ kind: "held_long" }] } });
   });
 });
 
 test("a listed lock moves to a merged family whose name is as long as its own", () => {
   const names = [..."ghijklmnopqrstuvwxyzGHIJ"].map((letter) => `lock:${letter}`);
-  for (const name of names) judge(onAll("t@600000"), true, name);
+  for (const name of names) judge(onAll("t@600000"), AT_ONCE, name);
   for (const end = now + 30_000; now < end; now += 1000)
-    for (const name of store.takeDue(now)) judgeAgain(store.statesOf(name), {}, true, name);
+    for (const name of store.takeDue(now)) judgeAgain(store.statesOf(name), {}, AT_ONCE, name);
   expect(names.map((name) => store.rows.all.get(name)?.family)).toEqual(names.map(() => "lock:*"));
 });

@@ -23,7 +23,7 @@ test("the form of a token is said for what it is; a lock of this console is know
   const known = states();
   const layoutWhen = (own: Readonly<Record<string, string>>) => {
     const context = { ...contextAt(1100), ownerOf: (fingerprint: string) => own[fingerprint] ?? null };
-    const { kind } = store.judge("orders:42", known, context, true);
+    const { kind } = store.judge("orders:42", known, context);
     const list = (q: string) => pageOf(store, locksQuerySchema.parse({ q }), context);
     const [lock] = list("").locks;
     return { kind, layout: lock?.layout, ours: list("client:console").total };
@@ -48,7 +48,7 @@ test("a lock of a client that locks on one server is held there; others need a m
   const on = (resource: string, value: string) => {
     const alone = states(resource, value).map((state, index) => (index === 1 ? state : { ...state, key: null }));
     const store = newLockStore();
-    store.judge(resource, alone, contextAt(1100), true);
+    store.judge(resource, alone, contextAt(1100));
     return pageOf(store, locksQuerySchema.parse({}), contextAt(1100)).locks[0];
   };
   const value = "ADDED:2025-12-01T06:00:00.000Z@web-01:123e4567-e89b-42d3-a456-426614174000";

@@ -6,7 +6,7 @@ function watchLocks(names: readonly string[]) {
   const checked: string[] = [];
   let now = 0;
   let token = "one";
-  const judge = (name: string) => store.judge(name, statesAt(0, onAll(`${token}@900000`)), contextAt(now), true);
+  const judge = (name: string) => store.judge(name, statesAt(0, onAll(`${token}@900000`)), contextAt(now));
   names.forEach(judge);
   return {
     checked,

@@ -27,7 +27,7 @@ function read(
     state.key === null ? state : { ...state, key: { ...state.key, recognition, valueKind } },
   );
   const context = { ...contextAt(now), ...more };
-  store.judge("r", states, context, true);
+  store.judge("r", states, context);
   const { verdict, votes, holder } = viewOf(store, "r", states, context);
   return `${verdict} ${votes} ${holder?.fingerprint ?? "-"}`;
 }

@@ -12,7 +12,7 @@ test("the conditions of all holds share one hidden class", () => {
   const store = newLockStore();
   const holds = Array.from({ length: LOCKS }, (_, index) => {
     const resource = `lock:orders:${index}`;
-    store.judge(resource, statesAt(0, "t@1000 t@1000 t@1000 - ?"), contextAt(0), true);
+    store.judge(resource, statesAt(0, "t@1000 t@1000 t@1000 - ?"), contextAt(0));
     return store.holds.findCurrent(resource);
   });
   const conditions = holds.map((hold) => hold?.conditions[0]);

@@ -17,7 +17,7 @@ function read(resource: string, text: string): string {
   const states = statesAt(now, text).map((state) =>
     state.key === null ? state : { ...state, key: { ...state.key, recognition } },
   );
-  store.judge(resource, states, contextAt(now), true);
+  store.judge(resource, states, contextAt(now));
   return viewOf(store, resource, states, contextAt(now)).verdict;
 }
 

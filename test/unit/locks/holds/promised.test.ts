@@ -7,7 +7,7 @@ function promisedAfter(...readings: readonly string[]): number | null {
   const store = newLockStore();
   for (const [index, text] of readings.entries()) {
     const now = 1000 * (index + 1);
-    store.judge("r", statesAt(now, text), contextAt(now), true);
+    store.judge("r", statesAt(now, text), contextAt(now));
   }
   return measureBelievedValidityMs(store.holds.listStates("r"), "t", 3000);
 }

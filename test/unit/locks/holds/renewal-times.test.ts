@@ -11,7 +11,7 @@ beforeEach(() => {
 
 /** What five nodes have at `now`. @returns the kinds of evidence */
 function read(text: string, resource = "jobs:1", at = now): readonly string[] {
-  store.judge(resource, statesAt(at, text), contextAt(now), true);
+  store.judge(resource, statesAt(at, text), contextAt(now));
   return viewOf(store, resource, statesAt(at, text), contextAt(now)).evidence.map(({ kind }) => kind);
 }
 
@@ -51,7 +51,7 @@ test("time alone makes it due, without any change on a node", () => {
   expect(due()).toEqual([]);
   now += 1000;
   expect(due()).toEqual(["jobs:1"]);
-  expect(judged(store, "jobs:1", statesAt(now, token), contextAt(now), false)).toMatchObject({
+  expect(judged(store, "jobs:1", statesAt(now, token), contextAt(now), { kind: "second_reading" })).toMatchObject({
     kind: "changed",
     view: { evidence: [{ kind: "stopped_renewing" }] },
   });
@@ -122,7 +122,7 @@ test.for([
   expect(read(token, "jobs:1", renewedAt)).toEqual([]);
   const old = statesAt(renewedAt, token).map((state) => ({ ...state, silent: "no answer" }));
   const partly = [...old.slice(0, silent), ...statesAt(now, token).slice(silent)];
-  expect(store.judge("jobs:1", partly, contextAt(now), true).kind).not.toBe("removed");
+  expect(store.judge("jobs:1", partly, contextAt(now)).kind).not.toBe("removed");
   expect(viewOf(store, "jobs:1", partly, contextAt(now)).evidence.map(({ kind }) => kind)).toEqual(kinds);
 });
 

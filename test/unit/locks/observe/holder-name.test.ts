@@ -63,9 +63,7 @@ test("only an operator with access to a confirmed lock sees and finds the name",
     store.judge(
       resource,
       [{ node: nodeId("a"), key: read(resource, true), silent: null, roundTripMs: 1 }],
-      context,
-      true,
-    );
+      context);
   const list = (reader: Reader | undefined, q: string): unknown[] =>
     pageOf(store, { q, sort: "resource", limit: 10, reader }, context).locks.map(({ holder }) => holder?.label);
   const operator: Reader = { role: "operator", patterns: null };

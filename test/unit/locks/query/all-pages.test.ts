@@ -50,7 +50,7 @@ test("a lock that is there all the time is on exactly one page, in every order a
       const store = newLockStore();
       let now = 1000;
       const judge = (resource: string, words: string, lifeMs = 500_000) =>
-        store.judge(resource, statesAt(now, words.replaceAll("END", String(now + lifeMs))), contextAt(now), true);
+        store.judge(resource, statesAt(now, words.replaceAll("END", String(now + lifeMs))), contextAt(now));
       for (let index = 0; index < LOCKS; index += 1) judge(`lock:${index}`, WORDS[index % WORDS.length] ?? "");
 
       const query = (more: object): LocksQuery => locksQuerySchema.parse({ sort, ...filter, ...more });
@@ -84,7 +84,7 @@ test("a lock that is there all the time is on exactly one page, in every order a
 const storeOf = (count: number) => {
   const store = newLockStore();
   for (let index = 0; index < count; index += 1) {
-    store.judge(`lock:${index}`, statesAt(1000, onAll("t@900000")), contextAt(1000), true);
+    store.judge(`lock:${index}`, statesAt(1000, onAll("t@900000")), contextAt(1000));
   }
   return store;
 };
@@ -93,7 +93,7 @@ test("locks that come to fit while the pages are read are on the following ones"
   const store = storeOf(6);
   const query = { verdict: "at_risk", limit: "2" };
   const judge = (name: string) =>
-    store.judge(name, statesAt(1000, "t@900000 t@900000 t@900000 - -"), contextAt(1000), true);
+    store.judge(name, statesAt(1000, "t@900000 t@900000 t@900000 - -"), contextAt(1000));
   for (const name of ["lock:3", "lock:4", "lock:5"]) judge(name);
   const first = pageOf(store, locksQuerySchema.parse(query), contextAt(1000));
   judge("lock:0");

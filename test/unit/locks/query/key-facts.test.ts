@@ -32,9 +32,9 @@ test("the end of a hold that was lost in a restart is not given as the time of t
 
 test("a split gets no hold time when nodes go down", () => {
   const store = newLockStore();
-  store.judge("r", statesAt(0, "A@60000 A@60000 B@60000 B@60000 C@60000"), contextAt(0), true);
+  store.judge("r", statesAt(0, "A@60000 A@60000 B@60000 B@60000 C@60000"), contextAt(0));
   const states = statesAt(9000, "?A@60000 ?A@60000 B@60000 B@60000 C@60000");
-  store.judge("r", states, contextAt(9000, 3), true);
+  store.judge("r", states, contextAt(9000, 3));
   const { facts } = store.inspector.inspect("r", contextAt(9000, 3), states);
   const { held } = describeKeyFacts(facts, { holder: null, waiters: NOBODY, refusals: { count: 0, hosts: [] } });
   expect([facts.verdict.kind, held.isKnown]).toEqual(["possibly_held", false]);

@@ -8,7 +8,7 @@ import { contextAt, newLockStore, statesAt } from "../diagnose/lock-store-rig";
 const NAMES = ["App\\Jobs\\Sync7", "lock:import:9", "lock:import:10", "old:lock:import:3", "order:1:lock", "what?now"];
 
 function hold(names: readonly string[], store: LockStore = newLockStore()): LockStore {
-  for (const name of names) store.judge(name, statesAt(1000, "t@9000 t@9000 t@9000 - -"), contextAt(1000), true);
+  for (const name of names) store.judge(name, statesAt(1000, "t@9000 t@9000 t@9000 - -"), contextAt(1000));
   return store;
 }
 

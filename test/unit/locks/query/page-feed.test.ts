@@ -11,7 +11,7 @@ beforeEach(() => {
 });
 
 const scan = { complete: 5, n: 5, nodes: [], gaps: [] };
-const judge = (resource: string, text: string) => store.judge(resource, statesAt(now, text), contextAt(now), true);
+const judge = (resource: string, text: string) => store.judge(resource, statesAt(now, text), contextAt(now));
 const feedOf = (view: Partial<PageView>) =>
   new PageFeed(
     store,

@@ -12,7 +12,7 @@ beforeEach(() => {
 });
 
 function judge(resource: string, text: string) {
-  store.judge(resource, statesAt(now, text), contextAt(now), true);
+  store.judge(resource, statesAt(now, text), contextAt(now));
 }
 
 const query = (given: object) => locksQuerySchema.parse(given);

@@ -28,7 +28,7 @@ function watchServer() {
     };
     const key = storedKeyOf(reading, new ReplyTimes(now, now, false), KNOWN_LAYOUTS);
     const context = { ...contextAt(now, 1), singleServer: nodeId("a"), readUntil: () => now };
-    store.judge(resource, [{ node: nodeId("a"), key, silent: null, roundTripMs: 1 }], context, true);
+    store.judge(resource, [{ node: nodeId("a"), key, silent: null, roundTripMs: 1 }], context);
   };
   const review = (at: number, reader = OPERATOR): readonly ReviewGroup[] => possible.review(reader, at * 1000).groups;
   return { set, review, rules };

@@ -17,7 +17,7 @@ const NAMES = Array.from({ length: 22 }, (_, id) => `lock:${(id * 7) % 22}`);
 function createStore(names: readonly string[]): LockStore {
   const store = newLockStore();
   for (const [index, name] of names.entries())
-    store.judge(name, statesAt(1000 + index, STATES[index % STATES.length] ?? ""), contextAt(1000 + index), true);
+    store.judge(name, statesAt(1000 + index, STATES[index % STATES.length] ?? ""), contextAt(1000 + index));
   return store;
 }
 

@@ -25,7 +25,7 @@ function watch(resource: string, options: Partial<LockStoreOptions> = {}, extra:
       const key = storedKeyOf(reading, new ReplyTimes(now, now, false), KNOWN_LAYOUTS);
       return { node: nodeId(`n${index}`), key, silent: value === "?" ? "timeout" : null, roundTripMs: 1 };
     });
-    store.judge(resource, states, { ...contextAt(now, values.length), ...extra }, true);
+    store.judge(resource, states, { ...contextAt(now, values.length), ...extra });
     const row = store.rows.all.get(resource);
     return row === undefined ? "unlisted" : (row.confirmedBy ?? "possible");
   };
