@@ -351,8 +351,6 @@ function compareHarm(a: LockRow, b: LockRow, now: number): number {
 
 function findCommonHolderState(locks: readonly LockRow[]): Issue["holderState"] {
   const state = locks[0]?.assessment.issue?.holderState;
-  // `Issue.holderState` is a released API field, and has no value for "late".
-  if (state === "late") return undefined;
   return state && locks.every(({ assessment }) => assessment.issue?.holderState === state) ? state : undefined;
 }
 

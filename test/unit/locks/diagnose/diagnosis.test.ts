@@ -184,10 +184,12 @@ test("a holder that stopped renewing is dated from its missed renewal, not from 
   expect(await readIssues(simulation, inventory)).toMatchObject([{ holderState: "renewing" }]);
   const killedAt = simulation.wallClock();
   leader.kill();
+  const states = new Set<string | undefined>();
   for (let time = 397; time <= 420; time += 1) {
     await simulation.advanceTo(time);
-    await readIssues(simulation, inventory);
+    states.add((await readIssues(simulation, inventory))[0]?.holderState);
   }
+  expect([...states]).toEqual(["renewing", "late", "stopped_renewing"]);
   const [issue] = await readIssues(simulation, inventory);
   expect(issue?.holderState).toBe("stopped_renewing");
   expect(issue?.since).toBeGreaterThan(killedAt);
