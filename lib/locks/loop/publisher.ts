@@ -153,7 +153,7 @@ export class Publisher {
       this.publish([...slice.keys()], (resource) => {
         const doubt = slice.get(resource);
         if (doubt === undefined) return SECOND_READING;
-return doubt.readings >= READINGS_MAX ? { kind: "none" } : { kind: "same_finding", finding: doubt.finding };
+        return doubt.readings >= READINGS_MAX ? { kind: "none" } : { kind: "same_finding", finding: doubt.finding };
       });
     }
   });

@@ -54,7 +54,14 @@ export const ISSUE_KINDS = [
 /** What is wrong with the nodes of an issue, worst first. */
 export const NODE_TROUBLES = ["down", "loading", "quarantined", "drained", "not_voting", "slow", "faulty"] as const;
 
-const holderSummarySchema = z.enum(["disconnected", "unresponsive", "stopped_renewing", "renewing", "late", "connected"]);
+const holderSummarySchema = z.enum([
+  "disconnected",
+  "unresponsive",
+  "stopped_renewing",
+  "renewing",
+  "late",
+  "connected",
+]);
 
 export const HOLDER_STATE_LABELS: Readonly<Record<z.infer<typeof holderSummarySchema>, string>> = {
   disconnected: "holder disconnected",

@@ -100,10 +100,7 @@ function watch(holders: Record<string, string>, waiters: Record<string, string> 
       for (const end = now + seconds * 1000; now < end; now += 1000) {
         store.waits.update(context());
         for (const [resource, id] of Object.entries(holders))
-          store.judge(
-            resource,
-            statesAt(now, onAll(`${id}${turn}@${900_000 + (isRenewing ? now : 0)}`)),
-            context());
+          store.judge(resource, statesAt(now, onAll(`${id}${turn}@${900_000 + (isRenewing ? now : 0)}`)), context());
         notify();
       }
     },

@@ -107,8 +107,7 @@ test("a list stays right when half of the locks change between two questions", (
   const store = newLockStore();
   const context = contextAt(1000);
   const change = (from: number, to: number, token: string) => {
-    for (let index = from; index < to; index += 2)
-      store.judge(`r${index}`, statesAt(1000, onAll(token)), context);
+    for (let index = from; index < to; index += 2) store.judge(`r${index}`, statesAt(1000, onAll(token)), context);
   };
   const names = () => pageOf(store, locksQuerySchema.parse({ sort: "holder", limit: "1000" }), context).locks;
   change(0, 600, "b");

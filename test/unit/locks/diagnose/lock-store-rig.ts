@@ -1,6 +1,6 @@
 import { monotonicMs, nodeId } from "@/lib/engine/core";
 import { toLockState } from "@/lib/locks/diagnose/lock-state";
-import { LockStore , type Recheck } from "@/lib/locks/diagnose/lock-store";
+import { LockStore, type Recheck } from "@/lib/locks/diagnose/lock-store";
 import { describeTimeline } from "@/lib/locks/holds/records/timeline";
 import type { ViewContext } from "@/lib/locks/observe/context";
 import type { NodeKeyState } from "@/lib/locks/observe/mirror/key-state";

@@ -1,6 +1,6 @@
 import { beforeEach, describe, expect, test, vi } from "vitest";
 import { monotonicMs } from "@/lib/engine/core";
-import { LockStore , type Recheck } from "@/lib/locks/diagnose/lock-store";
+import { LockStore, type Recheck } from "@/lib/locks/diagnose/lock-store";
 import type { ViewContext } from "@/lib/locks/observe/context";
 import type { NodeKeyState } from "@/lib/locks/observe/mirror/key-state";
 import { contextAt, judged, newLockStore, onAll, statesAt, timelineOf } from "./lock-store-rig";
@@ -76,7 +76,9 @@ describe("what is published", () => {
     if (first.kind !== "unconfirmed") throw new Error(`published as ${first.kind}`);
     expect(store.rows.all.size).toBe(0);
     now += 60;
-    expect(judge("t@9000 t@9000 u@9000 - -", { kind: "same_finding", finding: first.finding }).kind).toBe("unconfirmed");
+    expect(judge("t@9000 t@9000 u@9000 - -", { kind: "same_finding", finding: first.finding }).kind).toBe(
+      "unconfirmed",
+    );
     expect(judge("t@9000 t@9000 - - -", { kind: "same_finding", finding: first.finding })).toMatchObject({
       kind: "changed",
       view: { verdict: "leftover" },

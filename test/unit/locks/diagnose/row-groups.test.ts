@@ -52,7 +52,8 @@ test.each(SEEDS)("families, issues and the review equal a recount of every lock 
     store.judge(
       name,
       states.map((state) => ({ ...state, key: state.key && { ...state.key, recognition } })),
-      contextAt(now));
+      contextAt(now),
+    );
   };
   const summarize = () => ({
     families: new HeldFamilies(store)

@@ -60,10 +60,7 @@ test("only an operator with access to a confirmed lock sees and finds the name",
   const store = new LockStore({ listsEverything: false, patterns: ["job:*"], maxTtlMs: null });
   const context = contextAt(0, 1);
   for (const resource of ["job:1", "other:lock"])
-    store.judge(
-      resource,
-      [{ node: nodeId("a"), key: read(resource, true), silent: null, roundTripMs: 1 }],
-      context);
+    store.judge(resource, [{ node: nodeId("a"), key: read(resource, true), silent: null, roundTripMs: 1 }], context);
   const list = (reader: Reader | undefined, q: string): unknown[] =>
     pageOf(store, { q, sort: "resource", limit: 10, reader }, context).locks.map(({ holder }) => holder?.label);
   const operator: Reader = { role: "operator", patterns: null };

@@ -92,8 +92,7 @@ const storeOf = (count: number) => {
 test("locks that come to fit while the pages are read are on the following ones", () => {
   const store = storeOf(6);
   const query = { verdict: "at_risk", limit: "2" };
-  const judge = (name: string) =>
-    store.judge(name, statesAt(1000, "t@900000 t@900000 t@900000 - -"), contextAt(1000));
+  const judge = (name: string) => store.judge(name, statesAt(1000, "t@900000 t@900000 t@900000 - -"), contextAt(1000));
   for (const name of ["lock:3", "lock:4", "lock:5"]) judge(name);
   const first = pageOf(store, locksQuerySchema.parse(query), contextAt(1000));
   judge("lock:0");
