@@ -47,6 +47,19 @@ test("relative imports stay inside their module", () => {
   expect(escaping).toEqual([]);
 });
 
+test("a part of lib/locks imports only the parts before it, and never index or inventory", () => {
+  const parts = ["common", "observe", "recognize", "holds", "diagnose", "query", "loop"];
+  const findPart = (path: string): number => parts.indexOf(path.split("/")[2] ?? "");
+  const places = parts.map((part) => `lib/locks/${part}/`);
+  const imports = search(places, /(?<=(from |import |import\()")\.[^"]*/g);
+  const forbidden = imports.filter(({ path, match }) => {
+    const imported = findPart(posix.join(path, "..", match));
+    return imported === -1 || imported > findPart(path);
+  });
+  expect(imports.length).toBeGreaterThan(0);
+  expect(forbidden).toEqual([]);
+});
+
 test("pure modules read no clock and no random numbers", () => {
   const pure = ["lib/engine/core/", "lib/masters/layouts/", "lib/contract/", "lib/locks/diagnose/incidents/"];
   expect(search(pure, /Date\.now|new Date\(\)|Math\.random|AbortSignal\.timeout/g)).toEqual([]);
