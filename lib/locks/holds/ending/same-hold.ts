@@ -7,59 +7,24 @@ import type { KeyFate } from "../../observe/mirror/continuity";
 import type { ValueScope } from "../../recognize/value-scope";
 
 /**
- * Whether the key is still in the same hold. `probably` is enough to continue a recorded hold. `decideKey`, which
- * guards the removal of a lock, takes only `yes` as evidence.
- */
-export type SameHold = "yes" | "probably" | "unknown" | "probably_not" | "no";
-
-type ByScope = Readonly<Record<ValueScope, SameHold>>;
-
-/**
- * The answers after one reported write. Tracking can report a release and an acquire as one write, which busy clients
- * of a constant value often cause.
- */
-const AFTER_ONE_WRITE: ByScope = { engine: "yes", unique: "yes", random: "yes", reusable: "yes", constant: "probably" };
-
-const AFTER_SEVERAL_WRITES: ByScope = {
-  engine: "yes",
-  unique: "probably",
-  random: "probably_not",
-  reusable: "probably_not",
-  constant: "probably_not",
-};
-
-const WITHOUT_OBSERVATION: ByScope = {
-  engine: "yes",
-  unique: "probably",
-  random: "probably",
-  reusable: "unknown",
-  constant: "unknown",
-};
-
-/**
+ * Whether the key is probably still in the same hold, which is enough to continue a recorded hold.
+ *
  * @param fate `kept`: a trace shows that the hold went on. `renewed`: the key was read with the same value after each
  * write. `rewritten`: it may have been gone between writes. `gap`: writes may have been missed.
- * @param hasTtl only a key with a TTL needs renewals, so a write to any other key is weaker evidence
  */
-export function judgeSameHold(fate: KeyFate, scope: ValueScope, hasTtl: boolean = true): SameHold {
+export function isProbablySameHold(fate: KeyFate, scope: ValueScope): boolean {
   switch (fate) {
     case "ended":
-      return "no";
+      return false;
+    // `renewed` is no proof: tracking can report a release and an acquire as one write, which busy clients of a
+    // constant value often cause.
     case "kept":
     case "unchanged":
-      return "yes";
     case "renewed":
-      return hasTtl || scope === "engine" ? AFTER_ONE_WRITE[scope] : "probably";
+      return true;
     case "rewritten":
-      return AFTER_SEVERAL_WRITES[scope];
+      return scope === "engine" || scope === "unique";
     case "gap":
-      return WITHOUT_OBSERVATION[scope];
-    default:
-      return fate satisfies never;
+      return scope === "engine" || scope === "unique" || scope === "random";
   }
-}
-
-export function isProbablySameHold(fate: KeyFate, scope: ValueScope): boolean {
-  const answer = judgeSameHold(fate, scope);
-  return answer === "yes" || answer === "probably";
 }
