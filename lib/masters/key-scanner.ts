@@ -146,7 +146,7 @@ export class ServerKeyScanner implements KeyScanner {
 }
 
 /** Stands for a shard or node that cannot be searched, so that the search is reported as incomplete. */
-export function createFailedScanner(shard: string | null, reason: string): KeyScanner {
+export function createFailedScanner(reason: string): KeyScanner {
   const fail = async (): Promise<Failure> => ({ kind: "failed", reason });
-  return { shard, open: fail, scan: fail, read: fail, close: async () => {} };
+  return { shard: null, open: fail, scan: fail, read: fail, close: async () => {} };
 }

@@ -24,12 +24,9 @@ export function measureGuardWaitMs(topology: Topology, now: number = performance
 }
 
 /** A node's loss of keys in the last minute. The first use of a quorum is one only during its grace period. */
-export function findRecentLoss(
-  { marker, state }: MasterStatus,
-  topology: Topology,
-  now: number = performance.now(),
-): ClusterNode["recentLoss"] {
+export function findRecentLoss({ marker, state }: MasterStatus, topology: Topology): ClusterNode["recentLoss"] {
   if (marker === undefined || state === "down") return undefined;
+  const now = performance.now();
   const agoMs = Math.max(0, Math.round(now - findLossTime(marker)));
   if (agoMs >= RECENT_LOSS_MS) return undefined;
   const quarantinedForMs = measureGuardWaitMs(topology, now);

@@ -171,7 +171,7 @@ export class RedisCluster {
       ...readable.map(
         ({ createClient, address }) => new ServerKeyScanner(createClient, this.#database, address, this.#setup.sizes),
       ),
-      ...reasons.map((reason) => createFailedScanner(null, reason)),
+      ...reasons.map((reason) => createFailedScanner(reason)),
     ];
   }
 

@@ -94,7 +94,7 @@ export async function searchKeys(masters: readonly Master[], request: KeySearchR
   await Promise.all(
     masters.map(async (master) => {
       const scanners = (await master.createKeyScanners?.()) ?? [];
-      if (scanners.length === 0) await searchServer(master, createFailedScanner(null, "no server to scan"));
+      if (scanners.length === 0) await searchServer(master, createFailedScanner("no server to scan"));
       await Promise.all(scanners.map((scanner) => searchServer(master, scanner)));
     }),
   );
