@@ -83,14 +83,13 @@ export class ClientAccess {
     if (this.#unsubscribe === null && (await this.publish(channel, "")) === null) return false;
     if (this.#isClosed) return false;
     if (this.#unsubscribe === null) {
-      const subscribed = new Promise<void>((resolve) => {
-        this.#unsubscribe = this.#subscriber.subscribe(channel, (message) => {
-          if (message === null) return resolve();
-          const echo = this.#echoes.get(message);
-          if (echo !== undefined) return echo();
-          const reply = parseReply(message);
-          if (reply !== null) onReply(reply);
-        });
+      const { promise: subscribed, resolve } = Promise.withResolvers<void>();
+      this.#unsubscribe = this.#subscriber.subscribe(channel, (message) => {
+        if (message === null) return resolve();
+        const echo = this.#echoes.get(message);
+        if (echo !== undefined) return echo();
+        const reply = parseReply(message);
+        if (reply !== null) onReply(reply);
       });
       this.#subscribed = withinLimit(subscribed, TIMEOUT_MS);
     }

@@ -8,7 +8,7 @@ export class Requests {
   readonly #stopping = new AbortController();
   readonly #ended = new AbortController();
   #count = 0;
-  #onIdle = (): void => undefined;
+  readonly #drained = Promise.withResolvers<void>();
 
   /** Aborts when the console begins to stop: requests that wait for a lock stop waiting. */
   get stopping(): AbortSignal {
@@ -26,17 +26,15 @@ export class Requests {
     this.#count += 1;
     return () => {
       this.#count -= 1;
-      if (this.#count === 0) this.#onIdle();
+      if (this.#count === 0 && this.stopping.aborted) this.#drained.resolve();
     };
   }
 
   /** Refuses new requests from now on. Resolves when the last one has ended. */
   stop(): Promise<void> {
     this.#stopping.abort();
-    return new Promise((resolve) => {
-      this.#onIdle = resolve;
-      if (this.#count === 0) resolve();
-    });
+    if (this.#count === 0) this.#drained.resolve();
+    return this.#drained.promise;
   }
 
   end(): void {

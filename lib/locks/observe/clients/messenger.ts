@@ -121,12 +121,11 @@ export class Messenger {
     this.#sentAt.set(id, this.#clock.now());
     let lastReply: ClientReply | undefined;
     let missing = 0;
-    const replied = new Promise<void>((resolve) => {
-      this.#pending.set(id, (reply) => {
-        lastReply = reply;
-        missing -= 1;
-        if (missing === 0) resolve();
-      });
+    const { promise: replied, resolve } = Promise.withResolvers<void>();
+    this.#pending.set(id, (reply) => {
+      lastReply = reply;
+      missing -= 1;
+      if (missing === 0) resolve();
     });
     const receivers = await Promise.all(channels.map((channel) => node.clients.publish(channel, message)));
     for (const count of receivers) missing += count ?? 0;
