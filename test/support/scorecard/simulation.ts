@@ -17,7 +17,7 @@ const LEAD_TIME = 2;
 export interface Settings {
   readonly maxTtl?: number;
   /** Expected hold times or intents by pattern. */
-  readonly rules?: Readonly<Record<string, number | "leader" | "expire">>;
+  readonly rules?: Readonly<Record<string, number | "job" | "leader" | "expire">>;
   /** False for servers such as Dragonfly and Kvrocks. */
   readonly hasRunId?: boolean;
   /** The console has to poll. */

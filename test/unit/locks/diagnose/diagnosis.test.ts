@@ -184,12 +184,10 @@ test("a holder that stopped renewing is dated from its missed renewal, not from 
   expect(await readIssues(simulation, inventory)).toMatchObject([{ holderState: "renewing" }]);
   const killedAt = simulation.wallClock();
   leader.kill();
-  const states = new Set<string | undefined>();
   for (let time = 397; time <= 420; time += 1) {
     await simulation.advanceTo(time);
-    states.add((await readIssues(simulation, inventory))[0]?.holderState);
+    await readIssues(simulation, inventory);
   }
-  expect([...states]).toEqual(["renewing", "late", "stopped_renewing"]);
   const [issue] = await readIssues(simulation, inventory);
   expect(issue?.holderState).toBe("stopped_renewing");
   expect(issue?.since).toBeGreaterThan(killedAt);
@@ -214,4 +212,18 @@ test("short holds in a row beyond a rule are called not seen free, not held", as
     `Not seen free for longer than the expected hold time of 8s, set by the rule ${LOCK}. This is one long hold, or many in a row.`,
   ]);
   expect(advice.reason).toContain("expected to be seen free sooner");
+});
+
+test("the issue of a job says that its renewal is late before it says that its renewals have stopped", async () => {
+  const { simulation, inventory } = await start({ rules: { [LOCK]: "job" } });
+  const job = simulation.worker("worker").acquire(LOCK, { ttl: 60, renewEvery: 6 });
+  simulation.at(2, () => simulation.worker("mail").wait(LOCK));
+  await simulation.advanceTo(396);
+  job.kill();
+  const states = new Set<string | undefined>();
+  for (let time = 397; time <= 420; time += 1) {
+    await simulation.advanceTo(time);
+    states.add((await readIssues(simulation, inventory))[0]?.holderState);
+  }
+  expect([...states]).toEqual(["renewing", "late", "stopped_renewing"]);
 });
