@@ -362,7 +362,7 @@ export class Simulation {
   }
 }
 
-function createRule(pattern: string, hold: number | "leader" | "expire"): Rule {
+function createRule(pattern: string, hold: number | "job" | "leader" | "expire"): Rule {
   const rule = { id: pattern, pattern, kind: "locks", runbookUrl: null, author: "admin", time: EPOCH_MS } as const;
   return typeof hold === "number"
     ? { ...rule, expectedHoldMs: 1000 * hold }
