@@ -17,7 +17,7 @@ const LEAD_TIME = 2;
 export interface Settings {
   readonly maxTtl?: number;
   /** Expected hold times or intents by pattern. */
-  readonly rules?: Readonly<Record<string, number | "leader" | "expire">>;
+  readonly rules?: Readonly<Record<string, number | "job" | "leader" | "expire">>;
   /** False for servers such as Dragonfly and Kvrocks. */
   readonly hasRunId?: boolean;
   /** The console has to poll. */
@@ -362,7 +362,7 @@ export class Simulation {
   }
 }
 
-function createRule(pattern: string, hold: number | "leader" | "expire"): Rule {
+function createRule(pattern: string, hold: number | "job" | "leader" | "expire"): Rule {
   const rule = { id: pattern, pattern, kind: "locks", runbookUrl: null, author: "admin", time: EPOCH_MS } as const;
   return typeof hold === "number"
     ? { ...rule, expectedHoldMs: 1000 * hold }

@@ -53,7 +53,6 @@ test.each(SEEDS)("families, issues and the review equal a recount of every lock 
       name,
       states.map((state) => ({ ...state, key: state.key && { ...state.key, recognition } })),
       contextAt(now),
-      true,
     );
   };
   const summarize = () => ({
