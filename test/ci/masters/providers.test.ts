@@ -86,15 +86,15 @@ test("docs/connecting.md has the table of these profiles; `--update` writes it",
   const page = resolve("docs/connecting.md");
   const labels = {
     tracking: "tracking",
-    traces: "traces and [Identify holders](stuck-locks.md#identify-holders)",
+    traces: "traces and [Identify holders](identify-holders.md)",
     flushes: "detection of flushes and restarts",
   } as const;
-  const rows = PROVIDERS.map(({ name, sources, supports, evictionPolicy }) => {
-    const missing = Object.entries(labels).flatMap(([key, label]) =>
+  const rows = PROVIDERS.map(({ name, sources, supports, evictionPolicy, isCluster }) => {
+    const missing: string[] = Object.entries(labels).flatMap(([key, label]) =>
       supports[key as keyof typeof labels] ? [] : label,
     );
-    const otherwise = evictionPolicy ? "Identify holders, if the node has too little free memory" : "nothing";
-    return `| [${name}](${sources[0]}) | ${missing.join("; ") || otherwise} | ${evictionPolicy ? "yes" : "no"} |`;
+    if (isCluster) missing.push("restart guard");
+    return `| [${name}](${sources[0]}) | ${missing.join("; ") || "nothing"} | ${evictionPolicy ? "yes" : "no"} |`;
   });
   const table = ["| Service | Missing | Evicts locks when full |", "|---|---|---|", ...rows].join("\n");
   await expect(withMarkedText(readFileSync(page, "utf8"), "providers", table)).toMatchFileSnapshot(page);

@@ -11,16 +11,20 @@ import { withMarkedText } from "../../support/marked-text.mjs";
 
 const { act, detail, list, server } = apiConsole(1, {}, PATIENT_MS);
 const PAGE = resolve("docs/libraries.md");
+const FORMATS_PAGE = resolve("lib/masters/layouts/README.md");
+/** The example is only a key. The engine's default locks are confirmed by their holder's record. */
+const LABELS: Readonly<Record<string, string>> = { redlock4j: "redlock4j, or this engine with `identify: false`" };
 /** Checked, but not on the page: they name no library, or repeat another layout's label. */
 const UNLISTED = ["own-token", "lock-key", "redlock-prefix", "semaphore-counter", "lock-word", "shedlock-key"];
 
-test("docs/libraries.md shows how the console treats an example of every layout; `--update` writes the table", async () => {
+test("docs/libraries.md shows how the console treats an example of every layout; `--update` writes it", async () => {
   const { client, url } = server("a");
   const tested = await listTestedLibraries(url);
   expect(Object.keys(EXAMPLES).sort()).toEqual([...LAYOUT_TYPES.keys()].sort());
 
   const keys: string[] = [];
   const rows: string[] = [];
+  const listed = { confirmed: [] as string[], possible: [] as string[] };
   const untested = { confirmed: [] as string[], possible: [] as string[] };
   for (const [id, type] of LAYOUT_TYPES) {
     const example = EXAMPLES[id] ?? "";
@@ -37,15 +41,17 @@ test("docs/libraries.md shows how the console treats an example of every layout;
     });
     expect([200, 409]).toContain(status);
     if (UNLISTED.includes(id)) continue;
+    const label = LABELS[id] ?? layout?.label;
+    const group = certainty === "confirmed" ? "confirmed" : "possible";
+    const marked = `${label}${status === 200 ? "" : "†"}`;
     if (!tested.has(id)) {
-      untested[certainty === "confirmed" ? "confirmed" : "possible"].push(
-        `${layout?.label}${status === 200 ? "" : "†"}`,
-      );
+      untested[group].push(marked);
       continue;
     }
+    listed[group].push(purpose === "mutex" ? marked : `${marked} (\`${purpose}\`)`);
     const code = `\`${command} ${example.replaceAll("|", "\\|")}\``;
     rows.push(
-      `| ${[layout?.label, code, purpose, certainty, status === 200 ? "yes" : "refused", tested.get(id)].join(" | ")} |`,
+      `| ${[label, code, purpose, certainty, status === 200 ? "yes" : "refused", tested.get(id)].join(" | ")} |`,
     );
   }
   await settled();
@@ -59,9 +65,13 @@ test("docs/libraries.md shows how the console treats an example of every layout;
 
   const header = "| Layout | Example | Purpose | Listed as | Force-expire | Tested with |\n|---|---|---|---|---|---|";
   const sort = (lines: string[]) => lines.toSorted((a, b) => a.localeCompare(b, "en"));
-  const others = Object.entries(untested).map(
-    ([certainty, labels]) => `* **Listed as ${certainty}:** ${sort(labels).join("; ")}`,
-  );
-  const text = withMarkedText(readFileSync(PAGE, "utf8"), "layouts", [header, ...sort(rows)].join("\n"));
-  await expect(withMarkedText(text, "other-layouts", others.join("\n"))).toMatchFileSnapshot(PAGE);
+  const formats = withMarkedText(readFileSync(FORMATS_PAGE, "utf8"), "layouts", [header, ...sort(rows)].join("\n"));
+  await expect(formats).toMatchFileSnapshot(FORMATS_PAGE);
+
+  const formatGroups = (groups: Record<string, string[]>) =>
+    Object.entries(groups)
+      .map(([certainty, labels]) => `* **Listed as ${certainty}:** ${sort(labels).join("; ")}`)
+      .join("\n");
+  const text = withMarkedText(readFileSync(PAGE, "utf8"), "layouts", formatGroups(listed));
+  await expect(withMarkedText(text, "other-layouts", formatGroups(untested))).toMatchFileSnapshot(PAGE);
 });

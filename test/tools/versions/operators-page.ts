@@ -3,6 +3,9 @@ import { readFileSync } from "node:fs";
 /** Commands and tests of the project run in its folder. */
 const PAGE = "docs/redis-permissions.md";
 
+/** The servers that take each line of an ACL, as the page's steps say. */
+const SERVERS_OF_LINES = ["6.0", "6.2", "7.2"].map((first) => `Redis ${first} and later, Valkey 7.2 and later`);
+
 /** Who uses the console, by the headings of the page. */
 export type Role = "Reader" | "Operator";
 
@@ -20,17 +23,13 @@ export interface ServerVersion {
  */
 export function userOnPage(role: Role, server: ServerVersion, page = readFileSync(PAGE, "utf8")): readonly string[] {
   const section = page.split(/^#+ /m).find((text) => text.startsWith(`${role}\n`)) ?? "";
-  const [, servers = "", line = ""] = /^(.+):\n+```\nACL SETUSER (.+)\n```$/m.exec(section) ?? [];
-  if (!isAmong(servers, server)) {
+  const lines = Array.from(section.matchAll(/^ACL SETUSER console (.+)$/gm), ([, rules = ""]) => rules.split(" "));
+  if (lines.length !== SERVERS_OF_LINES.length) throw new Error(`${PAGE} has ${lines.length} lines for the ${role}`);
+  const rules = lines.filter((_, index) => isAmong(SERVERS_OF_LINES[index] ?? "", server)).flat();
+  if (rules.length === 0) {
     throw new Error(`${PAGE} has no line of a ${role.toLowerCase()} for ${server.name} ${server.version}`);
   }
-  let user = line.split(" ");
-  for (const [, those = "", verb, words = ""] of section.matchAll(/^\* (.+): (add|leave out) (.+)\.$/gm)) {
-    if (!isAmong(those, server)) continue;
-    const named = [...words.matchAll(/`([^`]+)`/g)].map(([, word = ""]) => word);
-    user = verb === "add" ? [...user, ...named] : user.filter((word) => !named.includes(word));
-  }
-  return user;
+  return ["console", ...rules];
 }
 
 /** The rules of each row in the page's tables of permissions to add and to remove, such as `["+eval", "+evalsha"]`. */

@@ -16,12 +16,11 @@ function formatLabel(label: string, apiName: string): string {
 }
 
 function listStatuses(): string {
-  const rows = Object.entries(LOCK_STATUS_TABLE).map(([kind, { label, meaning, action }]) => [
+  const rows = Object.entries(LOCK_STATUS_TABLE).map(([kind, { label, meaning }]) => [
     formatLabel(label, kind),
     meaning,
-    action,
   ]);
-  return formatTable(["Status", "Meaning", "What to do"], rows);
+  return formatTable(["Status", "Meaning"], rows);
 }
 
 /** The summary of a row with its own rating function says when it is critical, or links to a section that does. */
@@ -30,13 +29,20 @@ function describeCondition({ summary, rating }: ConditionRow): string {
   return typeof rating !== "function" && rating.severity === "critical" ? `${summary} This is critical.` : summary;
 }
 
-/** A condition without a label of its own appears on screen as a status, or under another condition's label. */
+/**
+ * A condition without a label of its own appears on screen as a status, or under another condition's label. Kinds with
+ * the same label are one condition to the reader, so they share a row.
+ */
 function listConditions(): string {
   const labels = new Map(Object.entries(EVIDENCE_WORDS));
-  const rows = CONDITIONS.flatMap((row) => {
-    const label = labels.get(row.kind);
-    return label === undefined ? [] : [[formatLabel(label, row.kind), describeCondition(row)]];
-  });
+  const labeled = CONDITIONS.filter(({ kind }) => labels.has(kind));
+  const rows = Array.from(
+    Map.groupBy(labeled, ({ kind }) => labels.get(kind) ?? ""),
+    ([label, group]) => [
+      formatLabel(label, group.map(({ kind }) => kind).join("`, `")),
+      group.map(describeCondition).join(" Or: "),
+    ],
+  );
   return formatTable(["Condition", "Meaning"], rows);
 }
 
