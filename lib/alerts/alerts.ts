@@ -1,5 +1,14 @@
 import { randomUUID } from "node:crypto";
-import { ALERT_CAUSES, type AlertCause, type AlertList, AppError, type KeyFilter, SerialQueue } from "@/lib/contract";
+import {
+  ALERT_CAUSES,
+  type AlertCause,
+  type AlertList,
+  AppError,
+  type KeyFilter,
+  matchSilencedLocks,
+  type PendingAlert,
+  SerialQueue,
+} from "@/lib/contract";
 import type { Store } from "@/lib/database";
 import { repeat } from "@/lib/engine/core";
 import { measureStep, readClockOffset, SilenceTimers, shiftAlert } from "./clock";
@@ -128,6 +137,17 @@ export class Alerts {
     const counted = ALERT_CAUSES.map((cause) => [cause, lasting.filter((alert) => alert.cause === cause).length]);
     const failed = messages.filter(hasFailed).length;
     return { byCause: Object.fromEntries(counted), failed, failuresTotal: this.#outbox.failures };
+  }
+
+  /** Says if a silence of all alerts, of stuck locks or of these locks will cover an alert. It does not ask the store. */
+  applySilences(pending: PendingAlert | undefined, resources: readonly string[]): PendingAlert | undefined {
+    if (pending?.inMs == null) return pending;
+    const dueAt = this.#options.wallClock() + pending.inMs;
+    const silences = this.#latest.mutes.filter(({ until }) => until > dueAt);
+    const isSilenced =
+      silences.some(({ cause, node }) => node === null && (cause === null || cause === "stuck")) ||
+      (resources.length > 0 && resources.every(matchSilencedLocks(silences)));
+    return isSilenced ? { inMs: null, reason: "a silence covers it, until that ends." } : pending;
   }
 
   /** @param now epoch milliseconds */

@@ -79,10 +79,25 @@ async function renderInvoices(): Promise<void> {
   process.send?.({ resources: INVOICES, token: plainLock.value, remainingMs: plainLock.remaining() });
 }
 
-/** Hangs like a query without a timeout, while the engine keeps extending the lock. */
-function buildReport(): Promise<unknown> {
-  const hang = (signal: AbortSignal): Promise<unknown> => once(signal, "abort");
-  return connect().using([REPORT], ttlMs, { label: "query sales warehouse" }, hang);
+/** One job hangs like a query without a timeout, and one is only slow. The engine keeps extending both locks. */
+function buildReports(): Promise<unknown> {
+  const redlock = connect();
+  const hung = redlock.using([REPORT], ttlMs, { label: "query sales warehouse" }, (signal, { lock }) => {
+    lock.progress("sent the query");
+    return once(signal, "abort");
+  });
+  const slow = redlock.using(
+    ["reports:yearly-archive"],
+    ttlMs,
+    { label: "archive orders" },
+    async (signal, { lock }) => {
+      for (let page = 1; ; page += 1) {
+        lock.progress(`page ${page}`);
+        await sleep(2000, undefined, { signal });
+      }
+    },
+  );
+  return Promise.all([hung, slow]);
 }
 
 /** The TTL is shorter than the work and is never extended. There is only one such worker, so no holds overlap. */
@@ -104,7 +119,7 @@ async function resizeImages(): Promise<void> {
 const SERVICES: Record<ServiceTask["name"], () => Promise<unknown>> = {
   "checkout-api": serveCheckouts,
   "invoice-worker": renderInvoices,
-  "report-builder": buildReport,
+  "report-builder": buildReports,
   "mail-worker": sendNewsletters,
   "image-resizer": resizeImages,
 };

@@ -73,7 +73,13 @@ function hasWord(build: Build, word: string, hidesKeys: boolean): Expression<Sql
   const letters = [...new Set(pattern.match(/\P{ASCII}/gu))].filter((letter) => /^\p{Lu}$/u.test(letter.toUpperCase()));
   const lower = (column: string) =>
     letters.reduce((text, letter) => sql`REPLACE(${text}, ${letter.toUpperCase()}, ${letter})`, sql.ref(column));
-  const isIn = (column: string, text = pattern) => sql<SqlBool>`LOWER(${lower(column)}) LIKE ${text} ESCAPE '\\'`;
+  // Some letters, such as İ and Σ, have no one lower case, so the word is also compared as typed.
+  const asTyped = /\P{ASCII}/u.test(word) ? [`%${escapeLikePattern(word)}%`] : [];
+  const isIn = (column: string, text = pattern) =>
+    build.or([
+      sql<SqlBool>`LOWER(${lower(column)}) LIKE ${text} ESCAPE '\\'`,
+      ...asTyped.map((typed) => sql<SqlBool>`LOWER(${sql.ref(column)}) LIKE LOWER(${typed}) ESCAPE '\\'`),
+    ]);
   const isInName = (column: string) =>
     hidesKeys ? build.and([isIn(column), build.not(mayNameSession(column))]) : isIn(column);
   const others = build.selectFrom("action_resources").select("action_seq").where(isInName("resource"));

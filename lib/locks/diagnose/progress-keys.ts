@@ -20,7 +20,7 @@ const DISCOVERY_BATCH_SIZE = 10;
 const KEPT_MAX = 10_000;
 /** Two readings of one report can differ by this much. */
 const SAME_REPORT_MS = 1000;
-/** The time before a hold's first known report counts as a gap up to this length, since reports may have been missed. */
+/** The watched time before a hold's first known report counts as a gap up to this length, since reports may have been missed. */
 const FIRST_GAP_MS_MAX = 5 * 60_000;
 
 /** Reads and keeps the progress keys of locks. */
@@ -32,6 +32,8 @@ export class ProgressKeys {
   readonly #unusual: Rotation;
   readonly #others: Rotation;
   #isPolling = false;
+  /** When this process began to read progress keys. */
+  #watchedFrom = Number.POSITIVE_INFINITY;
 
   constructor(rows: LockRows) {
     this.#rows = rows;
@@ -47,6 +49,7 @@ export class ProgressKeys {
 
   /** Reads the next locks. @returns those that have or had a report */
   async poll(masters: readonly Master[], now: number): Promise<readonly string[]> {
+    this.#watchedFrom = Math.min(this.#watchedFrom, now);
     if (this.#isPolling) return [];
     const listReporting = () => {
       for (const resource of this.#entries.keys()) if (!this.#rows.all.has(resource)) this.#entries.delete(resource);
@@ -76,7 +79,9 @@ export class ProgressKeys {
     const answers = await Promise.all(masters.map((master) => master.readGuessed?.(keys)));
     const readings = answers.flatMap((answer) => (answer?.kind === "readings" ? answer.readings : []));
     const byKey = Map.groupBy(readings, ({ resource }) => resource);
-    const isComplete = answers.every((answer) => answer?.kind === "readings");
+    // A Redis Cluster's answer leaves out the keys of a shard that is down.
+    const isComplete =
+      answers.every((answer) => answer?.kind === "readings") && masters.every((master) => !master.listGaps?.()?.length);
     return resources.filter((resource) => {
       const ttlsMs = (byKey.get(resource + PROGRESS_SUFFIX) ?? []).map(({ remainingMs }) => remainingMs ?? 0);
       const ttlMs = Math.max(0, ...ttlsMs.filter((ms) => ms <= KEY_TTL_MS));
@@ -96,7 +101,7 @@ export class ProgressKeys {
     const isNewer = isSameHold && at > before.at + SAME_REPORT_MS;
     const longestGapMs = isSameHold
       ? Math.max(before.longestGapMs, isNewer ? before.readAt - before.at : 0)
-      : Math.min(at - start, FIRST_GAP_MS_MAX);
+      : Math.max(0, Math.min(at - Math.max(start, this.#watchedFrom), FIRST_GAP_MS_MAX));
     setBounded(this.#entries, resource, { at, readAt, longestGapMs, note: null, firstSeenAt }, KEPT_MAX);
   }
 }

@@ -104,7 +104,7 @@ export class Holds {
   readonly ledger = new HoldLedger();
   readonly vacancies = new Vacancies();
   readonly table = new HoldTable((resource) => this.#news.forgotten.push(resource));
-  readonly #eventFates = new EventFates(this.table, this.reclaims);
+  readonly eventFates = new EventFates(this.table, this.reclaims);
   /** When a short hold last followed another one of its lock so closely that its client may have waited. */
   retakenAt = Number.NEGATIVE_INFINITY;
   /** See `ViewContext.lacksQuorum`. */
@@ -233,7 +233,7 @@ export class Holds {
 
   /** What became of the holds in recent restarts and failovers, by event. It lists each only when that is due. */
   accountForEvents(now: number): ReturnType<EventFates["update"]> {
-    return this.#eventFates.update(this.#disruptions, now);
+    return this.eventFates.update(this.#disruptions, now);
   }
 
   /** What has happened since the last call. */
@@ -477,7 +477,7 @@ export class Holds {
     const entry = { hold };
     this.table.close(entry);
     this.#offer(entry, now);
-    this.#eventFates.noteLost(entry);
+    this.eventFates.noteLost(entry);
     this.#news.lost.push(record);
     this.#news.revised.add(resource);
     this.#news.overlapping.add(resource);
@@ -634,7 +634,7 @@ export class Holds {
         break;
       case "lost":
       case "claimed":
-        this.#eventFates.noteLost(entry);
+        this.eventFates.noteLost(entry);
         this.#news[event.kind].push(record);
         this.#news.revised.add(resource);
         break;

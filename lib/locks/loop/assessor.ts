@@ -112,7 +112,10 @@ export class Assessor {
     const { options, store, mirror, serverEvents, poller, view, failures } = this.#parts;
     const { lost, forgotten, claimed, revised, overlapping } = store.holds.takeNews();
     for (const resource of forgotten) if (!store.rows.all.has(resource)) store.rows.remove(resource);
-    for (const hold of lost) failures.attempt("incidents", () => serverEvents.noteLost(hold));
+    for (const hold of lost)
+      failures.attempt("incidents", () =>
+        serverEvents.noteLost(hold, store.holds.eventFates.isFollowed(hold.loss?.event ?? "")),
+      );
     poller.notifyHolders([...lost, ...claimed]);
     for (const resource of revised) this.reassess(resource);
     const { rules, incidents, clock } = options;

@@ -56,3 +56,12 @@ test("a silence covers only its own locks in a large group, and never hides an o
   await world.untilMessages(2);
   expect(listEvents(world)).toEqual(["no_expiry began", "no_quorum began"]);
 });
+
+test("a warning announces no alert that a silence will cover", async () => {
+  const world = await AlertWorld.start(1, ["stuck"]);
+  const { call, cluster } = await world.startConsole();
+  await call("POST /alerts/mutes", { body: { pattern: "mail:*", until: Date.now() + 600_000 } });
+  const announce = (inMs: number, ...resources: string[]) => cluster.alerts.applySilences({ inMs }, resources)?.inMs;
+  expect(announce(1000, "mail:1")).toBeNull();
+  expect([announce(1000, "mail:1", "other"), announce(700_000, "mail:1")]).toEqual([1000, 700_000]);
+});

@@ -67,6 +67,8 @@ describeStores("a record", (newPlace) => {
     for (const q of ["ärger", "ÄRGER", "Ärger"]) expect(await idsOf(record, { q })).toEqual(["lower", "upper"]);
     expect(await idsOf(record, { q: "KÖLN straße" })).toEqual(["lower"]);
     expect(await idsOf(record, { q: "arger" })).toEqual([]);
+    await record.append(entry("other", { reason: "İstanbul ΣΟΦΟΣ" }));
+    for (const q of ["İstanbul", "ΣΟΦΟΣ"]) expect(await idsOf(record, { q })).toEqual(["other"]);
     await record.close();
   });
 

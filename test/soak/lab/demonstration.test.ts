@@ -43,11 +43,13 @@ function countProcesses(): number {
 }
 
 test("following the advice resolves the crashed holder, which comes first, and the hung holder", {
-  timeout: 120_000,
+  timeout: 200_000,
 }, async () => {
   await setRunning(true);
   await expect.poll(() => readAdvice(INVOICES.slice(0, 2)), POLL).toEqual(["force_expire", "force_expire"]);
-  await expect.poll(() => readAdvice([REPORT]), POLL).toEqual(["request_release"]);
+  // Work counts as progressing for a minute after its last report.
+  await expect.poll(() => readAdvice([REPORT]), { ...POLL, timeout: 105_000 }).toEqual(["request_release"]);
+  expect(await readLock("reports:yearly-archive")).toMatchObject({ status: "held", advice: { action: "none" } });
   await expect.poll(listKinds, POLL).toEqual(["client", "stuck", "expiring"]);
   expect((await readLock("invoices:2041")).heldForAtLeastMs).toBeGreaterThan(30 * 60_000);
   expect((await readCluster()).guard.quarantineMs).toBeLessThan(120_000);

@@ -218,7 +218,7 @@ async function takeScreenshots(tab) {
   await wait(TREND_MS);
   await tab.setViewportSize({ width: 1280, height: 720 });
   await photograph(tab, "advice-light", "/", async (page) => {
-    // For its first five minutes, the hung holder is only "blocking".
+    // For its first five minutes, the hung holder is only a warning.
     await page
       .locator("[data-cause]", { hasText: /^Stuck/ })
       .first()

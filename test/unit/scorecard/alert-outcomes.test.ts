@@ -1,6 +1,7 @@
 import { expect, onTestFinished, test, vi } from "vitest";
-import { describePendingAlert, type Rule } from "@/lib/contract";
+import { createHold, describePendingAlert, type Rule, summarizeFates } from "@/lib/contract";
 import { LockRules } from "@/lib/locks";
+import { ServerEvents } from "@/lib/locks/observe/servers/server-events";
 import { describeEnd, readHolderAlerts, readHolds, readIssues } from "@/test/support/scorecard/observe";
 import type { SimulatedMaster } from "@/test/support/scorecard/simulated-master";
 import { Simulation } from "@/test/support/scorecard/simulation";
@@ -95,4 +96,40 @@ test("a killed worker's lock with too few holds for a baseline says that no aler
   expect(await readIssues(simulation, inventory)).toMatchObject([{ severity: "warning", pendingAlert }]);
   await simulation.advanceTo(30 * 60);
   expect(await readIssues(simulation, inventory)).toMatchObject([{ severity: "warning" }]);
+});
+
+test("a hung job of another library is not taken for progressing after the console restarts", async () => {
+  const simulation = simulate({});
+  const first = await simulation.startConsole();
+  const options = { ttl: 30, renewEvery: 10, progress: { every: 5, until: 400 } };
+  simulation.at(1, () => simulation.worker("hung").acquire("lock:job", options));
+  await simulation.advanceTo(730);
+  expect(await readIssues(simulation, first)).toMatchObject([{ kind: "stuck", severity: "critical" }]);
+  first.stop();
+  simulation.storeHolds(first, true);
+  const next = await simulation.startConsole();
+  await simulation.advanceTo(745);
+  expect(await readIssues(simulation, next)).toMatchObject([{ kind: "stuck", severity: "critical" }]);
+});
+
+test("a restart counts each of 2,500 locks once, and names 500", async () => {
+  const simulation = simulate({ rules: { "job:*": 7200 } });
+  const inventory = await simulation.startConsole();
+  const worker = simulation.worker("jobs", { isBackground: true });
+  await simulation.advanceTo(1);
+  for (let id = 0; id < 2500; id += 1) worker.acquire(`job:${id}`, { ttl: 3600 });
+  simulation.at(10, () => simulation.restartNodes("a", { isEmpty: true }, 1));
+  await simulation.advanceTo(60);
+  const [event] = inventory.serverEvents.list();
+  expect([event?.fates, event?.holds.length]).toEqual([{ lost: 0, gone: 2500, back: 0, kept: 0 }, 500]);
+});
+
+test("a loss that is reported after its failover was accounted for is still listed", () => {
+  const events = new ServerEvents();
+  const id = events.add("failover", "a", 0);
+  const hold = { id: "job", resource: "job", fingerprint: "1" };
+  events.noteFates(id, { fates: { lost: 0, gone: 1, back: 0, kept: 5 }, holds: [{ ...hold, fate: "gone" }] });
+  for (const resource of ["job", "unseen"])
+    events.noteLost({ ...createHold(resource, "1", 0), loss: { event: id } as never }, false);
+  expect(summarizeFates(events.list())).toBe("2 locks lost, 5 kept (job, unseen)");
 });

@@ -30,7 +30,7 @@ export async function readIssues(context: ActionContext, isFresh: boolean): Prom
   const written = await Promise.race([reading, sleep(NOTES_WAIT_MS, null, { ref: false })]);
   const causes = list.causes.map((issue) => {
     const note = written?.find(({ resource }) => issue.items.some((item) => item.resource === resource));
-    return { ...addAddress(issue, context), note: note?.text, runbookUrl: rules.findRunbook(issue.items) };
+    return { ...completeIssue(issue, context), note: note?.text };
   });
   return {
     ...list,
@@ -41,6 +41,14 @@ export async function readIssues(context: ActionContext, isFresh: boolean): Prom
     ...(written === null && { notesUnavailable: true as const }),
     ...(!rules.isLoaded && { rulesUnavailable: true as const }),
   };
+}
+
+function completeIssue(issue: Issue, context: ActionContext): Issue {
+  const { alerts, rules } = context.cluster;
+  // A lock that the issue does not name may not be silenced.
+  const resources = issue.items.length < issue.locks ? [] : issue.items.map(({ resource }) => resource);
+  const pendingAlert = alerts.applySilences(issue.pendingAlert, resources);
+  return { ...addAddress(issue, context), pendingAlert, runbookUrl: rules.findRunbook(issue.items) };
 }
 
 /** All readers share the issues, which therefore lack the address. */
@@ -63,9 +71,9 @@ export const readIssue = endpoint("GET /causes/{cause}", {
   params: z.object({ cause: z.string().max(64).describe("Issue ID, from `GET /causes`.") }),
   answer: issueSchema,
   async run({ params }, context: ActionContext) {
-    const { inventory, status, rules } = context.cluster;
+    const { inventory, status } = context.cluster;
     const issue = (await inventory.issues(status)).find(params.cause);
-    if (issue !== null) return { ...addAddress(issue, context), runbookUrl: rules.findRunbook(issue.items) };
+    if (issue !== null) return completeIssue(issue, context);
     throw new AppError("not_found", "This issue is no longer listed.");
   },
 });

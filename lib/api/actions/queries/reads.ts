@@ -103,7 +103,8 @@ async function readDetail(resource: string, context: ActionContext): Promise<Loc
   const stored = readHoldsOf(store, resource, { from: 0, to: Math.round(wallClock()), limit: TIMELINE_HOLDS_MAX });
   const inTime = Promise.race([stored.catch(() => []), sleep(STORED_WAIT_MS, [], { ref: false })]);
   const detail = await inventory.lookup.detail(resource, caller.person, inTime, caller.person, caller.person);
-  return { ...detail, undo: findUndo(context, resource) };
+  const pendingAlert = cluster.alerts.applySilences(detail.pendingAlert, [resource]);
+  return { ...detail, pendingAlert, undo: findUndo(context, resource) };
 }
 
 export const listHolds = endpoint("GET /locks/{id}/holds", {

@@ -3,6 +3,7 @@
 import { type EventHold, type HoldRecord, maySeeLock, resourceIdOf, TIMING_ERROR_MS } from "@/lib/contract";
 import { isNamedLikeData } from "@/lib/masters/layouts";
 import type { ServerDisruption } from "../../observe/servers/server-disruption";
+import { addHolds, type EventAccount, removeHold } from "../../observe/servers/server-events";
 import { isHeld } from "../observation";
 import type { HoldEntry, HoldTable } from "../records/hold-table";
 import { type HoldState, isLasting } from "../state";
@@ -11,16 +12,22 @@ import type { AwaitedReclaims } from "./reclaims";
 /** For this long after an event, all holds are searched at each update, since its node is still being read. */
 const SEARCH_FOR_MS = 20_000;
 const UPDATE_EVERY_MS = 1000;
+/** A search of more holds than this is repeated less often. */
+const SEARCHED_PER_SECOND = 20_000;
 /** After the search, late reports and successors are awaited at this interval, up to `FOLLOW_MS_MAX`. */
 const FOLLOW_EVERY_MS = 5000;
 const FOLLOW_MS_MIN = 2 * 60_000;
 const FOLLOW_MS_MAX = 24 * 3_600_000;
+/** The most holds of one event that are followed. The fates of the others are final after the search. */
+const FOLLOWED_MAX = 2000;
 
 type Fate = NonNullable<EventHold["fate"]>;
 
 /** The holds that one event touched. A fate is null while it is open. */
 interface Account {
   readonly fates: Map<HoldEntry, Fate | null>;
+  /** The holds that are no longer followed. */
+  final: EventAccount;
   /** Its disruptions, one for each node. */
   disruptions: readonly ServerDisruption[];
   searchUntil: number;
@@ -34,6 +41,7 @@ export class EventFates {
   readonly #accounts = new Map<string, Account>();
   /** The results of `#findSuccessorMs`, since the table keeps only the latest holds of a busy lock. */
   readonly #successors = new WeakMap<HoldEntry, number>();
+  readonly #finalFates = new WeakMap<HoldEntry, { readonly account: Account; readonly fate: Fate }>();
   /** The events that are no longer followed. */
   #closed = new Set<string>();
 
@@ -44,11 +52,21 @@ export class EventFates {
 
   /** Adds a lost hold that was found after the search, such as one that only the former primary had. */
   noteLost(entry: HoldEntry): void {
-    this.#accounts.get(entry.hold.record.loss?.event ?? "")?.fates.getOrInsert(entry, null);
+    const id = entry.hold.record.loss?.event ?? "";
+    const account = this.#accounts.get(id);
+    if (account === undefined || account.fates.has(entry)) return;
+    const final = this.#finalFates.get(entry);
+    if (final?.account === account) account.final = removeHold(account.final, entry.hold.record, final.fate);
+    this.#finalFates.delete(entry);
+    account.fates.set(entry, null);
+  }
+
+  isFollowed(event: string): boolean {
+    return this.#accounts.has(event);
   }
 
   /** @returns the holds of each event that is due, by its ID */
-  *update(disruptions: readonly ServerDisruption[], now: number): Iterable<readonly [string, EventHold[]]> {
+  *update(disruptions: readonly ServerDisruption[], now: number): Iterable<readonly [string, EventAccount]> {
     const replacements = disruptions.filter(({ kind, event }) => event && (kind === "restart" || kind === "failover"));
     const byEvent = Map.groupBy(replacements, ({ event }) => event ?? "");
     this.#closed = this.#closed.intersection(byEvent);
@@ -61,19 +79,22 @@ export class EventFates {
     for (const [id, account] of this.#accounts) {
       if (now < account.dueAt) continue;
       const isSearching = now < account.searchUntil;
-      account.dueAt = now + (isSearching ? UPDATE_EVERY_MS : FOLLOW_EVERY_MS);
       if (isSearching) this.#search(account);
-      yield [id, this.#settle(account)];
+      const searchEveryMs = UPDATE_EVERY_MS * Math.max(1, account.fates.size / SEARCHED_PER_SECOND);
+      account.dueAt = now + (isSearching ? searchEveryMs : FOLLOW_EVERY_MS);
+      yield [id, this.#settle(account, isSearching)];
       if (now < Math.max(account.searchUntil + FOLLOW_MS_MIN, account.followUntil)) continue;
       this.#accounts.delete(id);
       this.#closed.add(id);
     }
   }
 
-  #search({ fates, disruptions }: Account): void {
+  #search(account: Account): void {
+    const { fates, disruptions } = account;
     for (const entry of this.#table.listAll()) {
       const { hold } = entry;
       if (hold.record.kind !== "hold" || fates.has(entry) || !mayBeRecorded(hold)) continue;
+      if (this.#finalFates.get(entry)?.account === account) continue;
       if (disruptions.some((each) => wasOpen(hold, each))) fates.set(entry, null);
       else if (disruptions.some(({ from }) => hold.record.firstSeenAt >= from)) {
         const earlier = this.#table.listPast(hold.record.resource).map((each) => each.hold);
@@ -82,9 +103,10 @@ export class EventFates {
     }
   }
 
-  #settle(account: Account): EventHold[] {
+  #settle(account: Account, isSearching: boolean): EventAccount {
     const { fates, disruptions, searchUntil } = account;
-    const holds: EventHold[] = [];
+    const followed: EventHold[] = [];
+    const final: EventHold[] = [];
     account.followUntil = 0;
     for (const [entry, known] of fates) {
       const { record } = entry.hold;
@@ -93,13 +115,19 @@ export class EventFates {
       fates.set(entry, fate);
       if (fate === null) continue;
       const followedAfterMs = fate === "lost" || fate === "gone" ? this.#findSuccessorMs(entry) : undefined;
-      if (fate !== "kept" && fate !== "back" && followedAfterMs === undefined) {
+      const isHarmed = fate === "lost" || fate === "gone";
+      const isFinal = !isSearching && (!isHarmed || followed.length >= FOLLOWED_MAX);
+      (isFinal ? final : followed).push({ id: resourceIdOf(resource), resource, fingerprint, fate, followedAfterMs });
+      if (isFinal) {
+        fates.delete(entry);
+        this.#finalFates.set(entry, { account, fate });
+      } else if (isHarmed && followedAfterMs === undefined) {
         const until = Math.min(record.expiresAt ?? Number.POSITIVE_INFINITY, searchUntil + FOLLOW_MS_MAX);
         account.followUntil = Math.max(account.followUntil, until + FOLLOW_EVERY_MS);
       }
-      holds.push({ id: resourceIdOf(resource), resource, fingerprint, fate, followedAfterMs });
     }
-    return holds;
+    account.final = addHolds(account.final, final);
+    return addHolds(account.final, followed);
   }
 
   /** The time from the end of a hold to the next holder, if that came within its TTL. */
@@ -125,7 +153,8 @@ export class EventFates {
 }
 
 function createAccount(): Account {
-  return { fates: new Map(), disruptions: [], searchUntil: 0, followUntil: 0, dueAt: Number.NEGATIVE_INFINITY };
+  const final = { fates: { lost: 0, gone: 0, back: 0, kept: 0 }, holds: [] };
+  return { fates: new Map(), final, disruptions: [], searchUntil: 0, followUntil: 0, dueAt: Number.NEGATIVE_INFINITY };
 }
 
 /** An unconfirmed key is recorded only if every reader may see its name, and that does not suggest data. */

@@ -16,6 +16,9 @@ const MERGE_NODES_MS = 10_000;
 /** A period of evictions ends after this time without one. */
 const EVICTIONS_PAUSE_MS = 5 * 60_000;
 
+/** What became of the holds in a restart or failover. */
+export type EventAccount = Pick<ServerEvent, "holds"> & { readonly fates: NonNullable<ServerEvent["fates"]> };
+
 /** The latest restarts, failovers, flushes and evictions, with the holds that they ended. Times are Unix time. */
 export class ServerEvents {
   #events: readonly ServerEvent[] = [];
@@ -60,30 +63,53 @@ export class ServerEvents {
   }
 
   /** Sets what became of the holds in a restart or failover. */
-  noteFates(id: string, all: readonly EventHold[]): void {
+  noteFates(id: string, account: EventAccount): void {
     const event = this.#events.findLast((each) => each.id === id);
-    const fates = { lost: 0, gone: 0, back: 0, kept: 0 };
-    for (const { fate = "lost" } of all) fates[fate] += 1;
-    const holds = all.toSorted(compareEventHolds).slice(0, NAMED_HOLDS_MAX);
-    if (event === undefined || isDeepStrictEqual([event.fates, event.holds], [fates, holds])) return;
-    this.#replace({ ...event, fates, holds });
+    if (event === undefined || isDeepStrictEqual({ fates: event.fates, holds: event.holds }, account)) return;
+    this.#replace({ ...event, ...account });
     for (const listener of this.#listeners) listener();
   }
 
-  /** Counts a lost hold. That of a flush or an eviction is also listed. */
-  noteLost({ resource, fingerprint, loss }: HoldRecord): void {
-    const event = this.#events.findLast(({ id }) => id === loss?.event);
-    if (event !== undefined) {
-      const isCounted = event.holds.length >= NAMED_HOLDS_MAX || event.kind === "restart" || event.kind === "failover";
-      const holds = isCounted ? event.holds : [...event.holds, { id: resourceIdOf(resource), resource, fingerprint }];
-      this.#replace({ ...event, lost: event.lost + 1, holds });
-    }
+  /**
+   * Counts a lost hold, and lists it.
+   *
+   * @param isFollowed `noteFates` will list it
+   */
+  noteLost(record: HoldRecord, isFollowed: boolean): void {
+    const event = this.#events.findLast(({ id }) => id === record.loss?.event);
+    if (event !== undefined)
+      this.#replace({ ...event, lost: event.lost + 1, ...(!isFollowed && listLoss(event, record)) });
     for (const listener of this.#listeners) listener();
   }
 
   #replace(event: ServerEvent): void {
     this.#events = this.#events.map((each) => (each.id === event.id ? event : each));
   }
+}
+
+/** Counts all holds, and keeps the worst. */
+export function addHolds({ fates: before, holds }: EventAccount, added: readonly EventHold[]): EventAccount {
+  const fates = { ...before };
+  for (const { fate = "lost" } of added) fates[fate] += 1;
+  return { fates, holds: [...holds, ...added].sort(compareEventHolds).slice(0, NAMED_HOLDS_MAX) };
+}
+
+export function removeHold(
+  { fates, holds }: EventAccount,
+  { resource, fingerprint }: Pick<EventHold, "resource" | "fingerprint">,
+  fate: NonNullable<EventHold["fate"]>,
+): EventAccount {
+  const others = holds.filter((each) => each.resource !== resource || each.fingerprint !== fingerprint);
+  return { fates: { ...fates, [fate]: fates[fate] - 1 }, holds: others };
+}
+
+/** An event that has fates learns of a loss this late only from the holder's report. */
+function listLoss({ fates, holds }: ServerEvent, { resource, fingerprint }: HoldRecord): Partial<ServerEvent> {
+  const hold = { id: resourceIdOf(resource), resource, fingerprint };
+  if (fates === undefined) return { holds: [...holds, hold].slice(0, NAMED_HOLDS_MAX) };
+  const listed = holds.find((each) => each.resource === resource && each.fingerprint === fingerprint);
+  const others = listed?.fate === undefined ? { fates, holds } : removeHold({ fates, holds }, hold, listed.fate);
+  return addHolds(others, [{ ...listed, ...hold, fate: "lost" }]);
 }
 
 function belongsTo({ kind, nodes, until }: ServerEvent, node: string, at: number): boolean {

@@ -24,7 +24,7 @@ export function contextOver(masters: readonly FakeMaster[], nodes: readonly Lock
     audit: recordInMemory(),
     store: undefined as never, // No test over this context reads it.
     recorder: undefined as never,
-    alerts: undefined as never,
+    alerts: { applySilences: (pending: unknown) => pending } as never,
     storedRules: undefined as never,
     rules: new LockRules(),
     patternsRead: ["*"],
