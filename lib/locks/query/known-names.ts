@@ -55,6 +55,23 @@ export class KnownNames {
     return row === undefined ? isCoveredByCycles(holds.familyRecords, resource) : row.confirmedBy === "cycles";
   }
 
+  /**
+   * The confirmed locks among those just read. A free name has no value to judge, so its family decides. A rule or a
+   * configured pattern says nothing about the other names of a family.
+   */
+  selectConfirmed(read: readonly LockState[]): ReadonlySet<string> {
+    const { families } = this.#store.holds;
+    const observed = [
+      ...read.filter(({ confirmedBy }) => ![null, "rule", "configuration"].includes(confirmedBy)),
+      ...[...this.#store.rows.all.values(), ...this.listRecentNames()].filter(({ observedBy }) => observedBy),
+    ];
+    const ofLocks = new Set(observed.map(({ resource }) => families.find(resource)));
+    const isConfirmed = ({ resource, certainty, verdict }: LockState): boolean =>
+      certainty === "confirmed" ||
+      (verdict === "free" && ofLocks.has(families.find(resource)) && !this.isMarkedAsData(resource));
+    return new Set(read.filter(isConfirmed).map(({ resource }) => resource));
+  }
+
   /** Whether a listed lock has this value, and it names a holder. */
   hasNamedHolder(resource: string, fingerprint: string): boolean {
     const row = this.#store.rows.all.get(resource);

@@ -91,7 +91,7 @@ export const frameworkLocks: readonly Layout[] = [
     value: /^(?:s:\d+:")?(?:b:1;|[A-Za-z0-9]{16})(?:";)?$/,
     usage: { purpose: "mutex", tip: "Until then, the command does nothing when it is run with `--isolated`." },
   }),
-  // ShouldBeUnique: the dispatcher acquires it, so the worker has no token to compare.
+  // ShouldBeUnique: the dispatcher acquires it. In older versions, the worker releases it without a token.
   frameworkLock({
     ...LARAVEL_JOB,
     label: "Laravel unique job",

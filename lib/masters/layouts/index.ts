@@ -18,7 +18,7 @@ export { adviseOnField, hasJobArguments } from "./job-queues";
 export type { FairQueueKeys, Identity, KeySample, LocksOn, Recognition, WaiterProbe, WaiterSource } from "./layout";
 export { hasCredentialWord, hasLockWord } from "./lock-words";
 export { REVOKED_LAYOUT_ID, revokedValue } from "./operator";
-export { isUnlockKey, parseFairChannel, parseThread, type Thread } from "./redisson";
+export { areUnlockKeys, parseFairChannel, parseThread, type Thread } from "./redisson";
 export { compareAndDelete, type ReleaseRecipe } from "./release";
 export { KNOWN_LAYOUTS, type Layouts, layoutsWith, NUMBER_LAYOUT_ID, recogniseByAgreement } from "./table";
 export { isEpochMs } from "./times";

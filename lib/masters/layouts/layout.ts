@@ -85,7 +85,7 @@ export interface Recognition {
   readonly mayRepeat?: boolean;
   /** True: its clients may release by setting a last TTL, so an expiry can follow a release. False: not even a shortened TTL is a release. */
   readonly releasesByTtl?: boolean;
-  /** By default, its clients release or extend a lock without comparing the token. */
+  /** By default, its clients may release or extend a lock without comparing the token. */
   readonly ignoresToken?: boolean;
   /** Left out for an ordinary mutex. */
   readonly usage?: Usage;
@@ -143,8 +143,8 @@ export type WaiterSource =
 export interface FairQueueKeys {
   /** A list, with the first waiter at its head. */
   readonly queue: Bytes;
-  /** A sorted set of the same entries, with the epoch milliseconds at which each is dropped. */
-  readonly timeouts: Bytes;
+  /** Sorted sets of its entries, with the epoch milliseconds at which each is dropped. The first that has one decides. */
+  readonly deadlines: readonly Bytes[];
   /** A live waiter subscribes to `channel:<entry>`. */
   readonly channel: Bytes;
 }

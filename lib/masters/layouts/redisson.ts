@@ -62,7 +62,8 @@ const lock: Layout = {
   }),
   fairQueue: (key) => ({
     queue: relatedName("redisson_lock_queue", key),
-    timeouts: relatedName("redisson_lock_timeout", key),
+    // Since 4.9, a waiter keeps renewing a short deadline in the first.
+    deadlines: [relatedName("redisson_lock_alive", key), relatedName("redisson_lock_timeout", key)],
     channel: relatedName("redisson_lock__channel", key),
   }),
 };
@@ -210,11 +211,14 @@ export function parseThread(token: Bytes): Thread | null {
 }
 
 /**
- * Whether a key is one that only Redisson's unlock scripts receive. That identifies a late unlock, which changes
- * nothing and would otherwise look like a failed renewal.
+ * Whether a script's keys are those of one of Redisson's unlocks. That identifies a late unlock, which changes nothing
+ * and would otherwise look like a failed renewal. Older versions have no latch, and only their unlocks get a channel.
+ * Since 4.9, a fair lock's acquire gets one too, with the set of live waiters.
  */
-export function isUnlockKey(key: Bytes): boolean {
-  return key.startsWith("redisson_") && /^redisson_(?:unlock_latch|lock__channel|rwlock):/.test(key);
+export function areUnlockKeys(keys: readonly Bytes[]): boolean {
+  const has = (name: string): boolean => keys.some((key) => key.startsWith(name));
+  if (has("redisson_unlock_latch:") || has("redisson_rwlock:")) return true;
+  return has("redisson_lock__channel:") && !has("redisson_lock_alive:");
 }
 
 /** The waiter that listens on this channel, and the two names that its fair lock may have; null for any other channel. */

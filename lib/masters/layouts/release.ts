@@ -87,11 +87,11 @@ export function refused(reason: string): Release {
 
 /** Why the console does not release permits of a semaphore. */
 export const SEMAPHORE_REASON =
-  "This is a semaphore: removing a permit admits another client while the old holder keeps working. Let it expire, or stop the holder if it makes no progress.";
+  "This is a semaphore: removing a permit admits another client while the old holder keeps working. Stop the holder if it makes no progress: its permit then expires.";
 
 /** Why the console does not release a lock if only some of its holders were read. */
 export const TOO_MANY_HOLDERS = refused(
-  "The key has too many holders to compare. Let it expire, or stop a holder if it makes no progress.",
+  "The key has too many holders to compare. Stop a holder if it makes no progress: its entry then expires.",
 );
 
 /** Why the console does not release a lock whose key outlives its last holder. */

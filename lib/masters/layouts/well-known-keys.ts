@@ -4,7 +4,7 @@
 // - `locksOn`: whether its clients lock on one server or on a majority. By default, they may do either.
 // - `refusal`: why the console must not release the lock.
 // - `releasesByTtl`: its clients may release by setting a last TTL.
-// - `ignoresToken`: by default, they release or extend without comparing the token.
+// - `ignoresToken`: by default, some versions release or extend without comparing the token.
 // - `mayReturn`: a deleted lock can reappear, because some clients extend it with SET.
 // - `counts: "if_agreed"`: without a TTL or a lock-like name, the key is a lock only if several masters have its value.
 
@@ -126,7 +126,8 @@ export const wellKnownKeys: readonly Layout[] = [
     value: /^(\d{1,9})$/,
     isLikely: ({ hasExpiry }) => hasExpiry,
     holder: (match) => `${countOf(Number(match[1]), "reader")} (client's count)`,
-    refusal: "This is a reader count, not a lock, and does not identify the readers. Let it expire.",
+    refusal:
+      "This is a reader count, not a lock, and does not identify the readers. It expires once they have all stopped.",
   }),
   stringLayout({
     id: "npm-redis-lock",

@@ -82,10 +82,12 @@ function describeResult(rounds: readonly JudgedRound[], join: Join): string {
   }
   if (kind !== "attempt" && kind !== "extension") return "";
   const [quorums, possible, unknown] = [select("quorum"), select("may_hold"), select("unknown")];
+  const repeated = select("own_token").length;
   const parts = [
     quorums.length > 0 && `${quorums.length} ${join.nodes.length === 1 ? "granted" : "had a quorum"}`,
     possible.length > 0 && `${possible.length} had no quorum, but may have counted as held`,
     unknown.length > 0 && `quorum unknown for ${unknown.length}`,
+    repeated > 0 && `${repeated} found its own token, and may have been granted`,
   ].filter(Boolean);
   if (parts.length === 0) parts.push(describeFailure(rounds, join));
   else if (kind === "extension" && select("failed").length > 0) parts.push(`${select("failed").length} failed`);

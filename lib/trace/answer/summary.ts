@@ -3,7 +3,7 @@
 import { capitalize, countOf } from "@/lib/contract";
 import { distinct, type Finding, listNames, nameNodes, type TraceFacts } from "../find/finding";
 import { hasFailed, listRounds, nameOwner } from "../find/tests/each-client";
-import type { Join } from "../join/join";
+import type { Join, JoinedClient } from "../join/join";
 import type { JoinedHold, JudgedRound } from "../join/outcomes";
 import { findEnd } from "../join/overlaps";
 import { listDone } from "../join/rounds";
@@ -23,6 +23,7 @@ export function findDoubt({ join }: TraceFacts): string | null {
     !isReleased && !keys.some(({ hasLastTtl, isTakenOver }) => hasLastTtl || isTakenOver);
   const open = join.holds.filter((hold, index) => isOpen(hold) && join.holds[index + 1] !== undefined).length;
   if (join.omittedCommands > 0) return "the later commands were too many to judge";
+  if (join.clients.some(mayShareToken)) return "several requests may use the holder's token at once";
   // Two processes can share a name as their value.
   const isPooled = ({ isUnique, sender, uses }: JoinedHold): boolean =>
     !isUnique && uses.some((use) => compareSenders(use, sender ?? use) === "unnamed");
@@ -37,6 +38,15 @@ export function findDoubt({ join }: TraceFacts): string | null {
     return "an attempt without a quorum may have counted as a hold for its client";
   if (join.otherDatabases.size > 0) return "the name is also used in another database";
   return join.overlaps.length + join.deletions.length > 0 ? "a holder lost its keys, or shared the lock" : null;
+}
+
+/** One script can both acquire and renew. That is harmless if its client has a new token for each hold. */
+function mayShareToken(client: JoinedClient): boolean {
+  const held = listRounds(client, "attempt").flatMap(({ hold }) => hold?.token ?? []);
+  const hasNewTokens = held.length > 1 && distinct(held).length === held.length;
+  return client.rounds.some(
+    (round) => round.outcome === "own_token" || (round.mayShareToken && (round.kind === "attempt" || !hasNewTokens)),
+  );
 }
 
 /** Whether the trace saw every node for its whole duration, and could infer the effect of each command. */
@@ -58,6 +68,7 @@ export function summarize(facts: TraceFacts, findings: readonly Finding[]): stri
   const refused = join.clients.filter((client) => listRounds(client, "attempt").some(hasFailed));
   const refusals = attempts.filter(hasFailed).length;
   const unknown = attempts.filter(({ outcome }) => outcome === "unknown").length;
+  const repeated = attempts.filter(({ outcome }) => outcome === "own_token").length;
   const untraced = join.nodes.flatMap(({ node, isTracedThroughout }) => (isTracedThroughout ? [] : node));
   // The counts are those of the table. A hold from before the trace is named only if no other followed it.
   const acquired = attempts.flatMap(({ outcome, hold }) => (outcome === "quorum" && hold) || []);
@@ -71,6 +82,7 @@ export function summarize(facts: TraceFacts, findings: readonly Finding[]): stri
     holds.length > 0 && describeHolders(holds, join, isExclusive),
     refusals > 0 &&
       `${who} ${refused.length > 1 ? "were" : "was"} refused ${refusals === 1 ? "once" : countOf(refusals, "time")}.`,
+    repeated > 0 && `${countOf(repeated, "attempt")} had the holder's own token, and may have been granted.`,
     unknown > 0 &&
       `Without ${nameNodes(untraced)}, it is unknown whether ${countOf(unknown, unknown < attempts.length ? "other attempt" : "attempt")} had a quorum.`,
     acquired.length > 0 && isExclusive && isComplete(facts, findings) && "No overlap was seen.",

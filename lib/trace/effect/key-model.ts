@@ -296,6 +296,8 @@ export class KeyModel {
       const isFree = this.#isFree(effect, use);
       this.#byValue.getOrInsert(value, null);
       this.#refusedIn.delete(use.address);
+      // A script that goes on to read its own token may still grant the lock.
+      if (!isFree && held?.values.has(value) && use.script?.tokens.includes(value) && hasEffect(use, "compare")) return;
       if (!isFree) {
         note("refused", this.#assumeHeld(use.at));
         // The connection's next commands may continue this attempt: with a separate EXPIRE (`#refusedIn`), or as a

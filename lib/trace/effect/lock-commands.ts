@@ -33,6 +33,8 @@ export interface LockCommand {
   readonly ttlMs: number | undefined;
   /** A script's ID and its first command on the key. One script of this engine has several roles. */
   readonly script: { readonly id: string; readonly hasTtl: boolean; readonly stores: boolean } | null;
+  /** Its script read its own token in the key, and kept no count of entries. Only its reply tells what that meant. */
+  readonly findsOwnToken: boolean;
   /** The key that it wrote, changed or was refused by. The model updates its end later. */
   readonly key: ReplayedHold | undefined;
   /** It stores a value whatever the key has, as SET without NX does. `replaced` is the key that was there. */
@@ -107,6 +109,8 @@ export class LockCommands {
         hasTtl: use.script.hasTtl,
         stores: written !== undefined,
       },
+      findsOwnToken:
+        tokens.includes(value ?? "") && hasEffect(use, "compare") && !use.effects.some(({ entries }) => entries),
       key: isBlind ? after : (steps.findLast(({ kind }) => kind === "acquired" || kind === "refused")?.hold ?? held),
       isBlind,
       replaced: isBlind ? held : undefined,

@@ -3,7 +3,7 @@
 
 import { countOf, joinWithAnd, type LockFinding, readableKey } from "@/lib/contract";
 import { formatMs, formatTtl } from "../join/measures";
-import type { Phrases } from "./finding";
+import { nameNodes, type Phrases } from "./finding";
 import * as commands from "./tests/commands";
 import type { Test } from "./tests/each-client";
 import * as holders from "./tests/holders";
@@ -232,7 +232,9 @@ export const RULES: readonly Rule[] = [
     supersedes: ["split_vote"],
     test: nodes.missesNodes,
     sentence(found) {
-      const { Where, who, count, variant, pick } = found;
+      const { Where, Who, where, who, count, items, variant, pick } = found;
+      if (variant === "waiting")
+        return `${Who} may be waiting for ${nameNodes(items)}, which ${items.length > 1 ? "are" : "is"} down. A client that asks in turn reaches ${where} only after that.`;
       const all = count === 1 ? "its attempt had no" : `none of ${pick("its", "their")} ${count} attempts had a`;
       const kept =
         variant === "kept"
@@ -240,7 +242,10 @@ export const RULES: readonly Rule[] = [
           : "";
       return `${Where} ran no command of ${who}${count > 0 ? `, so ${all} quorum` : ""}.${kept}${describeErrors(found)}`;
     },
-    fix: "Check the client's list of masters, and its login and network path to these nodes.",
+    fix: ({ variant }) =>
+      variant === "waiting"
+        ? "Restore what is down, and trace again. Keep the client's timeout for each node far below the TTL."
+        : "Check the client's list of masters, and its login and network path to these nodes.",
   },
   {
     kind: "databases",

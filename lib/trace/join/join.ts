@@ -23,6 +23,7 @@ export interface TracedNode {
   readonly node: string;
   /** Null if it was not traced. `isComplete` is false if its trace ended early. */
   readonly period: { readonly from: number; readonly until: number; readonly isComplete: boolean } | null;
+  readonly isDown?: boolean;
   /** The error of its clock's offset. */
   readonly errorMs: number;
   readonly otherLocks?: readonly OtherLock[];

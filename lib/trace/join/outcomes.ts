@@ -20,8 +20,9 @@ const NEVER = Number.POSITIVE_INFINITY;
  * - may_hold: it kept a majority of the nodes that its client asks, which are fewer than all; or it extended fewer keys
  * - too_late: its keys were on a majority only after its client had begun to release them, or its TTL had passed
  * - unknown: nodes that were not traced may have completed a quorum
+ * - own_token: it had a quorum if its script grants the lock wherever the key already has its token
  */
-export type Outcome = "quorum" | "may_hold" | "too_late" | "failed" | "unknown";
+export type Outcome = "quorum" | "may_hold" | "too_late" | "failed" | "unknown" | "own_token";
 
 /** The time in which one token's client had, or may have had, the lock. */
 export interface JoinedHold {
@@ -65,6 +66,8 @@ export interface JudgedRound extends Round {
    * - unproven: it may belong to any other hold, or to none
    */
   doubt?: "unnamed" | "unproven" | undefined;
+  /** It met its own hold, so two requests may share its token. Either could then release the other's keys. */
+  mayShareToken?: boolean;
   /** The other holds whose keys it deleted or replaced. */
   victims?: JoinedHold[];
 }
@@ -92,6 +95,7 @@ interface TokenState {
   judged: number;
   /** Its latest hold, until a failed attempt follows it. */
   hold: JoinedHold | undefined;
+  holdCount: number;
   hasFailed: boolean;
   hasGivenUp: boolean;
   hadKey: boolean;
@@ -105,6 +109,7 @@ export function judgeRounds(rounds: readonly JudgedRound[], setup: JudgeSetup): 
   const open = new OpenHolds(setup.errorMs);
   const holds: JoinedHold[] = [];
   const states = new Map<string, TokenState>();
+  const sharingHosts = new Set<string>();
   const begin = (hold: JoinedHold): JoinedHold => {
     holds.push(hold);
     open.add(hold);
@@ -118,6 +123,7 @@ export function judgeRounds(rounds: readonly JudgedRound[], setup: JudgeSetup): 
       rounds: byToken.get(token) ?? [],
       judged: 0,
       hold: undefined,
+      holdCount: 0,
       hasFailed: false,
       hasGivenUp: false,
       hadKey: keys.length > 0,
@@ -131,6 +137,10 @@ export function judgeRounds(rounds: readonly JudgedRound[], setup: JudgeSetup): 
     const state = states.get(round.token) as TokenState;
     state.judged += 1;
     const hold = findHold(round, state, open, setup);
+    const { host, isTokenless } = findFirst(round);
+    if (round.mayShareToken) sharingHosts.add(host);
+    // What seems late for an earlier hold may come from a request that joined a later one.
+    if (isTokenless && hold?.isFollowed && sharingHosts.has(host)) round.doubt = "unproven";
     state.hadKey ||= listDone(round).length > 0;
     if (round.kind === "attempt") {
       const begun = judgeAttempt(round, state, setup);
@@ -181,6 +191,9 @@ function findHold(round: JudgedRound, state: TokenState, open: OpenHolds, setup:
       round.kind = "unclear";
       return undefined;
     }
+    round.mayShareToken = [...round.commands.values()].some(
+      ({ findsOwnToken, isDone, key }) => findsOwnToken || (!isDone && hold.keys.some((each) => each === key)),
+    );
     // One script can both acquire and extend. With a value that repeats, it may also begin the next hold.
     const isKept = hold.keys.some(
       (key) => key.until > round.at && (!isTokenless || done.some((each) => each.key === key)),
@@ -204,14 +217,14 @@ function findHold(round: JudgedRound, state: TokenState, open: OpenHolds, setup:
   if (round.kind === "unclear" && (state.hasFailed || hasLostKeys(hold, round, state.quorum))) round.kind = "release";
   if (round.kind === "release" && hold === undefined && state.hasFailed) round.kind = "clean_up";
   if (round.kind !== "release" && round.kind !== "extension") return undefined;
-  // Only a random token can follow its own release harmlessly. With any other, the client may have given up that hold
-  // and been refused since, by an acquire or by the GET before a SET, so that it now cleans up.
+  // Only one hold's random token can follow its release harmlessly. With any other, the client may have given up that
+  // hold and been refused since, by an acquire or by the GET before a SET, so that it now cleans up.
   const before = state.rounds[state.judged - 2];
   const followsRefusal = before?.kind === "attempt" && state.hasFailed && isPromptlyAfter(round, before, setup.errorMs);
   const mayBeRefused =
     hold !== undefined && (followsRefusal || (state.hasFailed && !isHolding) || followsRefusingRead(round, hold));
   const mayBeCleanUp = round.kind === "release" && hold?.isUnique === false && mayBeRefused;
-  if (hold === undefined ? latest?.isUnique !== true : mayBeCleanUp) round.doubt = "unproven";
+  if (hold === undefined ? latest?.isUnique !== true || state.holdCount > 1 : mayBeCleanUp) round.doubt = "unproven";
   return hold;
 }
 
@@ -293,7 +306,8 @@ function judgeAttempt(round: JudgedRound, state: TokenState, setup: JudgeSetup):
   // A client that has given up such a majority once needs more.
   const outcome = found === "may_hold" && state.hasGivenUp ? "failed" : found;
   state.hasGivenUp ||= outcome === "failed" && done.length >= quorumOf(state.askedCount) && !token.startsWith(INFERRED);
-  round.outcome = outcome;
+  const votes = [...round.commands.values()].filter((each) => each.isDone || each.findsOwnToken).length;
+  round.outcome = outcome === "failed" && votes >= state.quorum ? "own_token" : outcome;
   // The expiry of a key from before the trace is known only within a round trip, so that key may have refused it.
   const isAtExpiry = ({ node, until, isDeleted }: TimedKey): boolean =>
     !isDeleted && done.some((each) => each.node === node && Math.abs(each.at - until) <= setup.errorMs);
@@ -306,6 +320,7 @@ function judgeAttempt(round: JudgedRound, state: TokenState, setup: JudgeSetup):
   const keys = done.flatMap(({ key }) => key ?? []);
   const { isBlind = false, values = [] } = done[0] ?? {};
   const validUntil = findValidUntil(round, keys, state.quorum);
+  state.holdCount += 1;
   state.hold = { ...createHold({ token, outcome, from, keys, validUntil }, values[0]), isBlind, sender: round };
   return state.hold;
 }

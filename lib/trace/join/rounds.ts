@@ -57,9 +57,15 @@ export function omitEarlierRounds(commands: readonly TimedCommand[], from: numbe
       (each) =>
         each.node !== node && each.token === token && each.role === role && (each.at < at || precedesAttempts(each)),
     );
+  // No other node ran it earlier, and its node gets such a command again.
+  const isOrphan = ({ token, role, at, node }: TimedCommand): boolean => {
+    const alike = sample.filter((each) => each.token === token && each.role === role);
+    return alike[0]?.at === at && alike.some((each) => each.node === node && each.at > at);
+  };
   return commands.filter((command) => {
     const delayMs = (delays.get(command.node) ?? first) - first;
-    if (!(delayMs > LATE_MS_MIN)) return true;
+    const isEarly = delayMs > SAME_ROUND_MS && command.at < from + delayMs && listRandomIds(command.token).length > 0;
+    if (!(delayMs > LATE_MS_MIN)) return !isEarly || !isOrphan(command);
     if (command.at < from + delayMs - SAME_ROUND_MS) return false;
     // A command can be later than usual, as when its script had to be loaded first.
     return !precedesAttempts(command) || hasRound(command);

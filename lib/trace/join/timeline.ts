@@ -112,6 +112,7 @@ export function createTimeline(
         values: each.values,
         ttlMs: each.ttlMs,
         script: each.script,
+        findsOwnToken: each.findsOwnToken,
         row: each.row,
         isBlind: each.isBlind,
         isChecked: each.isChecked,
@@ -182,6 +183,7 @@ function resolveRoles(commands: readonly TimedCommand[]): TimedCommand[] {
     if (known?.has("attempt") && !known.has("release") && role !== "write") command.role = "attempt";
     else if (role !== "unclear") return true;
     else if (known?.has("release")) command.role = "release";
+    else if (command.findsOwnToken && script?.hasTtl && !known?.has("extension")) command.role = "attempt";
     else if (known?.has("extension") || (script?.hasTtl && values.length > 0)) command.role = "extension";
     return command.role !== "unclear" || values.length > 0;
   });

@@ -4,7 +4,7 @@
 
 import { hash } from "node:crypto";
 import { READING_TOKEN } from "@/lib/engine/core";
-import { isUnlockKey } from "@/lib/masters/layouts";
+import { areUnlockKeys } from "@/lib/masters/layouts";
 import { type Call, copyText, isScript, unescapeBytes } from "./calls";
 import { type Effect, listEffects } from "./commands";
 import { findHolderScript, withoutGuard } from "./guard-markers";
@@ -112,7 +112,7 @@ export function listKeyUses(sent: Call): KeyUse[] {
       .filter(mayBeToken)
       .slice(0, TOKENS_MAX),
     hasTtl: values.length > 1 && values.some((word) => NUMBER.test(word) && (isProbing || Number(word) >= TTL_MIN)),
-    isUnlock: keys.some(isUnlockKey),
+    isUnlock: areUnlockKeys(keys),
     offer: isOffer ? { value, ttl: Number(ttl) } : null,
     isOpaque: inner.length === 0,
   };

@@ -4,7 +4,7 @@ import { describe, expect, test } from "vitest";
 import { SEED } from "../../support/seed";
 import { IS_SOAK } from "../../support/soak";
 import { checkProgram, checkSeeds, Score } from "../../support/trace-checker/check";
-import type { Client, Program } from "../../support/trace-checker/program";
+import { type Client, createConcurrentProgram, type Program } from "../../support/trace-checker/program";
 
 const PROGRAMS = IS_SOAK ? 50_000 : 1000;
 const LEADING_SHARE_MIN = 0.95;
@@ -20,6 +20,15 @@ test(`the trace of ${PROGRAMS} random programs agrees with their logs`, { timeou
   const missed = (score.tally()["proof does not lead"] ?? 0) / (counts["whose writes show an overlap"] ?? 0);
   expect(1 - missed).toBeGreaterThanOrEqual(LEADING_SHARE_MIN);
   expect((counts["healthy with an all-clear"] ?? 0) / (counts.healthy ?? 0)).toBeGreaterThan(ALL_CLEAR_SHARE_MIN);
+});
+
+test(`so does that of ${PROGRAMS / 5} programs with concurrent requests`, { timeout: 3_600_000 }, async () => {
+  const score = await checkSeeds(SEED, PROGRAMS / 5, createConcurrentProgram);
+  if (IS_SOAK) console.log(score.counts, score.tally());
+  const problems = score.problems.filter(({ check }) => check !== "proof does not lead");
+  expect(problems.slice(0, 10).map(({ check, detail, program }) => `${program.seed} ${check}: ${detail}`)).toEqual([]);
+  expect(score.counts["with an overlap inside one client"]).toBeGreaterThan(0);
+  expect(score.counts["healthy with an all-clear"]).toBeGreaterThan(0);
 });
 
 /** @returns the levels and kinds of the findings, and the whole text */
@@ -46,6 +55,12 @@ describe("work that outlasts the TTL", () => {
     const { kinds, joinedSummary } = await trace({ release: "GET and DEL" });
     expect(kinds).toEqual(["guess outlasts_ttl"]);
     expect(joinedSummary).toContain("Whether holds overlapped is unknown");
+  });
+
+  test("names its two clients, although a hold from before the trace has no known owner", async () => {
+    const program = { release: "GET and DEL", traceFrom: 500, traceUntil: 8000 } as const;
+    const { text } = await trace(program, () => ({ host: "127.0.0.11" }));
+    expect(text).toMatch(/^The work of job-0 and job-1 may outlast the TTL/);
   });
 
   test("is proven with a constant value and a pool", async () => {
@@ -77,6 +92,35 @@ test("two names on one host are two clients, also with one token", async () => {
   const program = { acquire: "reentrant script", token: "name", sharesName: true } as const;
   const { text } = await trace(program, () => ({ host: "127.0.0.11", work: "short" }));
   expect(text).toMatch(/^job-0 and job-1 use the same token/);
+});
+
+describe("concurrent requests with their process's token", () => {
+  const client: Client = {
+    host: "127.0.0.11",
+    name: "web",
+    nodes: [0],
+    database: 0,
+    work: "short",
+    connections: "one",
+  };
+  const program = { requests: 2, token: "process", clients: [client] } as const;
+
+  test.each(["script that reads first", "script that reads last"] as const)(
+    "may have been granted by a %s",
+    async (acquire) => {
+      const { summary, rows, lanes, facts } = await trace({ ...program, acquire });
+      expect(summary).toMatch(
+        /had the holder's own token, and may have been granted. Whether holds overlapped is unknown/,
+      );
+      expect(JSON.stringify([summary, rows, lanes])).not.toContain("refused");
+      expect(facts.totals?.refused.count).toBe(0);
+    },
+  );
+
+  test("are refused by SET NX, and get no all-clear", async () => {
+    const { summary } = await trace(program);
+    expect(summary).toMatch(/web was refused \d+ times. Whether holds overlapped is unknown: several requests/);
+  });
 });
 
 test("clients that acquire with GET and SET have lanes, and their overlap", async () => {
@@ -146,5 +190,15 @@ test.each([
   ["an attempt that may be two does not give the start of a TTL", 6179174],
 ])("%s", async (_, seed) => {
   const score = await checkSeeds(seed, 1);
+  expect(score.problems).toEqual([]);
+});
+
+test.each([
+  ["a release in vain with a token of several holds gets no all-clear", 20268010],
+  ["the DEL of a request that joined a hold is no late release of an earlier one", 20270125],
+  ["the DEL of a request that was silently let in proves no overlap", 20275615],
+  ["a slow node's attempt from before the trace does not shift the later ones of its token", 20277755],
+])("with concurrent requests, %s", async (_, seed) => {
+  const score = await checkSeeds(seed, 1, createConcurrentProgram);
   expect(score.problems).toEqual([]);
 });

@@ -290,3 +290,16 @@ test("ShedLock's last write is its release, although it does not shorten the TTL
     ["released", 20],
   ]);
 });
+
+test("the first answer about a Redisson lock whose retried lock() left a count of 1 names a skipped release", async () => {
+  const script = new Script(LOCK);
+  const thread = redissonThread(script.connect(1), LOCK, threadOf(1, 42));
+  thread.lock(3);
+  thread.enter(6);
+  thread.leave(7);
+  every(10, 13, 330, thread.renew);
+  const [page] = (await script.play(330, { read: [LOCK, 329] })).pages;
+  expect(page?.diagnosis.facts.join(" ")).toContain("skipped its release");
+  expect(page?.advice.summary).toContain("may be a leader, or have skipped its release");
+  expect(page?.advice.reason).not.toContain("wait for the TTL");
+});

@@ -126,3 +126,24 @@ if (IS_SOAK)
     await until(async () => (await readBoth()).status === "suspect", "the hint", 60_000);
     expect(await listIssues()).toMatchObject([{ names: "lock:wanted", severity: "warning", evidence: ["accessed"] }]);
   });
+
+test("a name that is free after the trace is a lock if its family has one, unless a rule says otherwise", async () => {
+  const admin = connect("setup");
+  await admin.set("lock:customer:42", randomUUID(), "PX", 600_000);
+  repeat("web", (client) => client.set("lock:customer:42", randomUUID(), "PX", 60_000, "NX"));
+  for (const name of ["lock:customer:7", "lock:customer:8", "seen:7"])
+    repeat(name, async (client) => {
+      const take = () => ["set", name, randomUUID(), "PX", "60000", "NX"];
+      // The console never sees the key.
+      await client.multi([take(), take(), ["del", name]]).exec();
+    });
+  const rule = await callApi("rules", { method: "POST", body: { pattern: "lock:customer:8", kind: "not_locks" } });
+  expect(rule.ok).toBe(true);
+  const { refused } = await trace();
+  expect(Object.fromEntries(refused.map(({ resource, isConfirmed }) => [resource, isConfirmed]))).toEqual({
+    "lock:customer:42": true,
+    "lock:customer:7": true,
+    "lock:customer:8": false,
+    "seen:7": false,
+  });
+});

@@ -262,7 +262,10 @@ test.each([
   await server("a").client.set(key, "q7GhT2kLm9XwZp4R");
   const body = { fingerprint: (await detail(key)).holder?.fingerprint, reason: "lost job", dryRun: true };
   const response = await act(key, "force-expire", body);
-  expect([response.status, (await response.text()).includes("unchecked_release")]).toEqual([200, isWarned]);
+  const text = await response.text();
+  expect([response.status, text.includes("unchecked_release")]).toEqual([200, isWarned]);
+  // Newer versions of Laravel do check the owner.
+  expect(text.includes("may not compare the token")).toBe(isWarned);
 });
 
 test("the advice protects a new holder when a force-expired token returns on a node", async () => {

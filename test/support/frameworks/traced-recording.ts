@@ -34,6 +34,7 @@ export interface TracedRecording {
 
 export const DELETIONS: readonly string[] = ["del", "unlink"];
 export const TRACED_RECORDINGS = "test/support/frameworks/traces";
+export const FAIR_RECORDINGS = "test/support/frameworks/fair-locks";
 export const TRACED_EXTENSION = ".json.br";
 
 /** Lists are stored without their times, which follow as differences. */

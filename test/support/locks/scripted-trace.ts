@@ -18,6 +18,8 @@ export interface Setup {
   readonly rising?: Rising;
   readonly laggingNodes?: TraceFacts["laggingNodes"];
   readonly lacksComparisons?: boolean;
+  /** Further nodes, which are down. */
+  readonly down?: readonly string[];
 }
 
 interface ClientOptions {
@@ -131,7 +133,7 @@ export function playTrace(setup: Setup, play: (stage: Stage) => void) {
     before: before.get(node) ?? read(node),
     after: read(node),
   }));
-  const { rising, laggingNodes, lacksComparisons } = setup;
+  const { rising, laggingNodes, lacksComparisons, down } = setup;
   return traceLines(KEY, nodes, {
     from: 0,
     until: readTime(),
@@ -139,5 +141,6 @@ export function playTrace(setup: Setup, play: (stage: Stage) => void) {
     rising,
     laggingNodes,
     lacksComparisons,
+    down,
   });
 }

@@ -37,6 +37,8 @@ interface Setup extends Partial<Pick<TraceFacts, "laggingNodes">> {
   readonly epochMs: number;
   readonly rising?: Rising;
   readonly lacksComparisons?: boolean;
+  /** Further nodes, which could not be traced. */
+  readonly down?: readonly string[];
 }
 
 export type Traced = ReturnType<typeof traceLines>;
@@ -82,7 +84,7 @@ export function traceLines(resource: string, nodes: readonly NodeLines[], setup:
     };
   });
   const join = joinAttempts({
-    nodes: traced,
+    nodes: [...traced, ...(setup.down ?? []).map((node) => ({ node, period: null, errorMs: 0, isDown: true }))],
     streams: traced.flatMap(({ streams }) => streams),
     isLock: isLock(resource, undefined),
     findEngineClient: () => null,

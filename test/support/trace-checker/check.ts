@@ -17,6 +17,7 @@ export interface Problem {
   readonly check:
     | "false accusation"
     | "false all-clear"
+    | "false count"
     | "parts disagree"
     | "proof does not lead"
     | "fix does not help";
@@ -53,23 +54,49 @@ export function readTruth(
   const holds = log.filter((each): each is Hold => each.work !== null);
   const pairs = holds.flatMap((first) =>
     holds.flatMap((second) =>
-      first.client !== second.client && first.sentAt <= second.sentAt ? { first, second } : [],
+      (first.client !== second.client || first.request !== second.request) && first.sentAt <= second.sentAt
+        ? { first, second }
+        : [],
     ),
   );
   const isTraced = (at: number): boolean => at > program.traceFrom + EDGE_MS && at < program.traceUntil - EDGE_MS;
   const clientOf = ({ client }: Attempt) => program.clients[client] as Program["clients"][number];
   const isToldApart = (a: Attempt, b: Attempt): boolean =>
-    clientOf(a).host !== clientOf(b).host || clientOf(a).name !== null;
+    a.client !== b.client && (clientOf(a).host !== clientOf(b).host || clientOf(a).name !== null);
   const hasCommonNodes = (a: Attempt, b: Attempt): boolean =>
     clientOf(a).database + clientOf(b).database === 0 && clientOf(a).nodes.length === clientOf(b).nodes.length;
+  /** Another request of its client used its token meanwhile, so a write may be that of either. */
+  const hasTwin = (hold: Hold): boolean =>
+    program.token !== "unique" &&
+    log.some(
+      ({ client, request, sentAt, work }) =>
+        client === hold.client &&
+        request !== hold.request &&
+        sentAt < hold.work.until + slackMs &&
+        hold.sentAt < (work?.until ?? sentAt) + slackMs,
+    );
   /** The first holder sent a command for its hold after the second had begun. */
   const isShown = ({ first, second }: (typeof pairs)[number], needsWrite: boolean): boolean =>
     isTraced(second.sentAt) &&
     first.work.until > second.work.from + slackMs &&
     first.uses.some(({ at, isWrite }) => (isWrite || !needsWrite) && at > second.work.from + slackMs && isTraced(at));
+  /** Its traced acquires and releases alternate, so unless tokens pair them, they are those of a single, healthy request. */
+  const looksSerial = (client: number): boolean => {
+    const steps = log
+      .filter((each) => each.client === client)
+      .flatMap(({ sentAt, work, releasedAt }) => [
+        { at: sentAt, letter: work === null ? "f" : "a" },
+        { at: releasedAt ?? Number.NaN, letter: "r" },
+      ])
+      .filter(({ at }) => at > program.traceFrom && at < program.traceUntil)
+      .sort((a, b) => a.at - b.at);
+    const areAlike = program.token !== "unique" || program.release === "DEL";
+    return areAlike && /^r?(f*ar)*f*a?$/.test(steps.map(({ letter }) => letter).join(""));
+  };
   const overlaps = pairs.filter(({ first, second }) => first.work.until > second.work.from && isTraced(second.sentAt));
   return {
     holds,
+    refusals: log.length - holds.length,
     interferences,
     slackMs,
     /** With the slack, so they may have just missed each other. */
@@ -77,13 +104,17 @@ export function readTruth(
     overlaps,
     // A plain command of a holder from before the trace could be anyone's.
     shown: overlaps.filter(
-      (pair) => isShown(pair, false) && (isTraced(pair.first.sentAt) || program.release === "script"),
+      (pair) =>
+        isShown(pair, false) &&
+        (isTraced(pair.first.sentAt) || program.release === "script") &&
+        !(pair.first.client === pair.second.client && looksSerial(pair.first.client)),
     ),
     proven: overlaps.filter(
       (pair) =>
         isShown(pair, true) &&
         isTraced(pair.first.sentAt) &&
         isToldApart(pair.first, pair.second) &&
+        !hasTwin(pair.first) &&
         hasCommonNodes(pair.first, pair.second),
     ),
   };
@@ -174,6 +205,14 @@ export function checkAnswer(program: Program, truth: ReturnType<typeof readTruth
   )
     fail("parts disagree", "a table without a timeline");
 
+  for (const { text } of program.clients.every(({ name }) => name !== null) ? findings : [])
+    for (const [, count] of text.matchAll(/(\d+) clients/g))
+      if (Number(count) > program.clients.length) fail("false count", text);
+  const refusals = /refused (\d+) times/.exec(answer.joinedSummary.replace("refused once", "refused 1 times"))?.[1];
+  // On several nodes, the join can pair the commands of two attempts with one token, so that one seems to fail.
+  if (program.requests !== undefined && program.delaysMs.length === 1 && truth.refusals === 0 && refusals !== undefined)
+    fail("false count", answer.joinedSummary);
+
   const [first] = findings;
   const hasSecondHolder = lanes.some(({ marks }) => marks.some(({ kind }) => kind === "second_holder"));
   if (hasSecondHolder !== leadsWithOverlap(answer))
@@ -188,10 +227,16 @@ export function checkAnswer(program: Program, truth: ReturnType<typeof readTruth
   if (isAllClear && (truth.shown.length > 0 || hasSecondHolder)) fail("false all-clear", answer.joinedSummary);
   if (truth.proven.length > 0 && !leadsWithOverlap(answer))
     fail("proof does not lead", first?.text ?? answer.joinedSummary);
+  // Requests that share a token can release each other's keys, even if this run was spared.
   const isHealthy =
+    (program.requests === undefined || program.token === "unique") &&
     truth.near.length === 0 &&
     truth.holds.every(({ releasedAt, validUntil }) => (releasedAt ?? validUntil) < validUntil);
   score.count("programs");
+  score.count(
+    "with an overlap inside one client",
+    truth.overlaps.some(({ first, second }) => first.client === second.client),
+  );
   score.count("with an overlap", truth.overlaps.length > 0);
   score.count("whose writes show an overlap", truth.proven.length > 0);
   score.count("whose overlap no command shows", truth.overlaps.length > 0 && truth.shown.length === 0);
@@ -235,8 +280,8 @@ async function checkFixes(program: Program, answer: Traced, score: Score): Promi
   score.problems.push({ check: "fix does not help", detail: last.findings[0]?.text ?? "", program });
 }
 
-export async function checkSeeds(first: number, count: number): Promise<Score> {
+export async function checkSeeds(first: number, count: number, create = createProgram): Promise<Score> {
   const score = new Score();
-  for (let seed = first; seed < first + count; seed += 1) await checkProgram(createProgram(seed), score);
+  for (let seed = first; seed < first + count; seed += 1) await checkProgram(create(seed), score);
   return score;
 }

@@ -9,6 +9,10 @@ export const SCRIPTS = {
     "if redis.call('exists', KEYS[1]) == 1 then return 0 end redis.call('set', KEYS[1], ARGV[1], 'PX', ARGV[2]) return 1",
   enter:
     "local v = redis.call('get', KEYS[1]) if v and v ~= ARGV[1] then return 0 end redis.call('set', KEYS[1], ARGV[1], 'PX', ARGV[2]) return 1",
+  readFirst:
+    "local v = redis.call('get', KEYS[1]) if v then return v == ARGV[1] and 2 or 0 end redis.call('set', KEYS[1], ARGV[1], 'PX', ARGV[2]) return 1",
+  readLast:
+    "if redis.call('set', KEYS[1], ARGV[1], 'NX', 'PX', ARGV[2]) then return 1 end return redis.call('get', KEYS[1]) == ARGV[1] and 2 or 0",
   extend: "if redis.call('get', KEYS[1]) == ARGV[1] then return redis.call('pexpire', KEYS[1], ARGV[2]) end return 0",
   release: "if redis.call('get', KEYS[1]) == ARGV[1] then return redis.call('del', KEYS[1]) end return 0",
 } as const;
@@ -33,6 +37,8 @@ export interface World {
 /** One attempt in a client's log. Times are those of the client. */
 export interface Attempt {
   readonly client: number;
+  /** Its number among the client's concurrent requests. */
+  readonly request: number;
   readonly sentAt: number;
   /** Null if it failed. */
   work: { readonly from: number; until: number } | null;
@@ -50,13 +56,17 @@ export async function runClients(program: Program, world: World): Promise<Attemp
     await world.sleep(program.traceUntil - 2500);
     await world.send(0, { client: -1, connection: 0, attempt: null }, ["SET", KEY, "x", "NX", "PX", "1500.5"]);
   };
-  const clients = program.clients.map((client, index) => runClient(program, client, index, world, log));
+  const clients = program.clients.flatMap((_, index) =>
+    Array.from({ length: program.requests ?? 1 }, (_, request) => runRequests(program, index, request, world, log)),
+  );
   await Promise.all([...clients, program.hasBystander && runBystander()]);
   return log;
 }
 
-async function runClient(program: Program, client: Client, index: number, world: World, log: Attempt[]) {
-  const dice = new Dice(program.seed * 8 + index + 1);
+/** Serves one request of a client after another. */
+async function runRequests(program: Program, index: number, request: number, world: World, log: Attempt[]) {
+  const client = program.clients[index] as Client;
+  const dice = new Dice(program.seed * 8 + index + 1 + request * 100_000_007);
   const ttl = String(program.ttlMs);
   const quorum = Math.floor(client.nodes.length / 2) + 1;
   let firstConnection = 0;
@@ -64,12 +74,13 @@ async function runClient(program: Program, client: Client, index: number, world:
   for (let count = 0; world.now() < program.traceUntil; count += 1) {
     const sentAt = world.now();
     const attempt: Attempt = {
-      ...{ client: index, sentAt, work: null, uses: [], releasedAt: null },
+      ...{ client: index, request, sentAt, work: null, uses: [], releasedAt: null },
       ...{ validUntil: sentAt + program.ttlMs, failedExtensions: 0 },
     };
     log.push(attempt);
     const token = {
-      unique: hash("md5", `${program.seed} ${index} ${count}`),
+      unique: hash("md5", `${program.seed} ${index} ${count}${" and".repeat(request)}`),
+      process: hash("md5", `${program.seed} ${index}`),
       name: `worker-${program.sharesName ? 1 : index + 1}`,
       constant: "1",
     }[program.token];
@@ -94,10 +105,19 @@ async function runClient(program: Program, client: Client, index: number, world:
         return send(node, "DEL", KEY);
       });
     const overwrite = () => ask(client.nodes, (node) => send(node, "SET", KEY, token, "PX", ttl));
+    const acquireOrJoin = (script: keyof typeof SCRIPTS) =>
+      ask(client.nodes, async (node) => {
+        const reply = await run(node, script, ttl);
+        // It has joined a key whose TTL began earlier, at an unknown time.
+        if (reply === 2) attempt.validUntil = sentAt;
+        return reply;
+      });
     const granted = await {
       "SET NX": () => ask(client.nodes, (node) => send(node, "SET", KEY, token, "NX", "PX", ttl)),
       script: () => ask(client.nodes, (node) => run(node, "acquire", ttl)),
       "reentrant script": () => ask(client.nodes, (node) => run(node, "enter", ttl)),
+      "script that reads first": () => acquireOrJoin("readFirst"),
+      "script that reads last": () => acquireOrJoin("readLast"),
       "SETNX and PEXPIRE": () =>
         ask(
           client.nodes,
@@ -132,7 +152,8 @@ async function runClient(program: Program, client: Client, index: number, world:
       attempt.failedExtensions += Number(!isKept);
     }
     work.until = world.now();
-    if (isCrash) firstConnection += 3;
+    // A request that fails leaves the connection of the others open.
+    if (isCrash) firstConnection += program.requests === undefined ? 3 : 0;
     else if (program.release !== "none") {
       attempt.releasedAt = world.now();
       attempt.uses.push({ at: world.now(), isWrite: program.release !== "GET and DEL" });

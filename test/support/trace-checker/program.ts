@@ -5,6 +5,8 @@ import { Dice } from "../scorecard/removals/history";
 export const KEY = "lock:stock";
 
 const ACQUIRES = ["SET NX", "script", "SETNX and PEXPIRE", "GET and SET", "SET", "reentrant script"] as const;
+/** These scripts also grant the lock if the key has their token, and then write nothing. */
+const SILENT_GRANTS = ["script that reads first", "script that reads last"] as const;
 const TOKENS = ["unique", "name", "constant"] as const;
 const RELEASES = ["script", "GET and DEL", "DEL", "none"] as const;
 const WORKS = ["short", "renewed", "long", "crash"] as const;
@@ -25,9 +27,11 @@ export interface Program {
   readonly seed: number;
   /** By node: the time that a command or a reply takes to arrive. */
   readonly delaysMs: readonly number[];
-  readonly acquire: (typeof ACQUIRES)[number];
-  /** `name` is each worker's own, unless `sharesName`. */
-  readonly token: (typeof TOKENS)[number];
+  readonly acquire: (typeof ACQUIRES | typeof SILENT_GRANTS)[number];
+  /** `name` is each worker's own, unless `sharesName`. `process` is random, and the same for all requests of a client. */
+  readonly token: (typeof TOKENS)[number] | "process";
+  /** How many requests each client serves at a time, over the same connections; by default one. */
+  readonly requests?: number;
   readonly sharesName: boolean;
   readonly release: (typeof RELEASES)[number];
   /** Where a client releases after a failed attempt. */
@@ -76,6 +80,19 @@ export function createProgram(seed: number): Program {
     hasBystander: dice.chance(0.1),
     traceFrom,
     traceUntil: traceFrom + 5000,
+  };
+}
+
+/** A program whose clients each serve several requests at a time, over one connection, and mostly with one token. */
+export function createConcurrentProgram(seed: number): Program {
+  const program = createProgram(seed);
+  const dice = new Dice(seed + 1_000_003);
+  return {
+    ...program,
+    requests: dice.pick([2, 2, 3]),
+    token: dice.pick(["process", "process", "name", "unique"] as const),
+    acquire: dice.pick([...SILENT_GRANTS, "reentrant script", "SET NX", "script"] as const),
+    clients: program.clients.slice(0, dice.pick([1, 1, 2])).map((client) => ({ ...client, connections: "one" })),
   };
 }
 

@@ -52,10 +52,19 @@ export class SimulatedNode {
     };
     const [name, script, , , token = "", ttl = ""] = words;
     if (name !== "EVAL") return { reply: this.#runOne(words, database, now, by), inner };
+    const join = (found: Reply): Reply => {
+      if (found === token && by !== null) this.#find(database, now)?.writers.push(by);
+      return found === token ? 2 : 0;
+    };
     let reply: Reply;
     if (script === SCRIPTS.acquire) reply = call("exists", KEY) ? 0 : call("set", KEY, token, "PX", ttl) && 1;
     else if (script === SCRIPTS.enter)
       reply = (call("get", KEY) ?? token) === token ? call("set", KEY, token, "PX", ttl) && 1 : 0;
+    else if (script === SCRIPTS.readFirst) {
+      const found = call("get", KEY);
+      reply = found === null ? call("set", KEY, token, "PX", ttl) && 1 : join(found);
+    } else if (script === SCRIPTS.readLast)
+      reply = call("set", KEY, token, "NX", "PX", ttl) ? 1 : join(call("get", KEY));
     else if (call("get", KEY) !== token) reply = 0;
     else reply = script === SCRIPTS.extend ? call("pexpire", KEY, ttl) : call("del", KEY);
     return { reply, inner };

@@ -800,3 +800,46 @@ test.each([
   const { text } = traceLines(KEY, [{ node: "a", lines: printed, before: none, after: none }], period);
   expect(text).toContain(`Meanwhile, ${second} had the lock`);
 });
+
+describe("a client that sends nothing to node c while b is down", () => {
+  const SETUP = { nodes: "ac", down: ["b"] };
+
+  test("may be waiting for b, as Redisson's RedLock does", () => {
+    const { findings, text } = playTrace(SETUP, ({ client, wait }) => {
+      const thread = `${A}:1`;
+      const granted = [
+        ["exists", KEY],
+        ["hincrby", KEY, thread, 1],
+        ["pexpire", KEY, 30_000],
+      ];
+      client(11).send("a", ["EVALSHA", "lock", 1, KEY, 30_000, thread], ...granted);
+      wait(4800);
+    });
+    expect(findings[0], text).toMatchObject({ kind: "nodes_missed", level: "guess" });
+    expect(text).toMatch(/^10.0.0.11 may be waiting for node b, which is down/);
+    expect(text).not.toContain("list of masters");
+  });
+
+  test("lacks c in its list if it gives up at once", () => {
+    const { text } = playTrace(SETUP, ({ client, repeat }) =>
+      repeat(5, 500, (index) => {
+        client(11).acquire("a", token(index));
+        client(11).release("a", token(index));
+      }),
+    );
+    expect(text).toMatch(/^Node c ran no command of 10.0.0.11.*list of masters/);
+  });
+});
+
+test("one script that acquires and renews gets an all-clear if each hold has a new token", () => {
+  const play = (isNew: boolean) =>
+    playTrace(ONE, ({ client, repeat }) =>
+      repeat(3, 200, (index) => {
+        const own = token(isNew ? index : 0);
+        repeat(2, 300, () => client(11).enter(ALL, own));
+        client(11).release(ALL, own);
+      }),
+    ).summary;
+  expect(play(true)).toContain("No overlap was seen");
+  expect(play(false)).toContain("unknown: several requests may use the holder's token");
+});

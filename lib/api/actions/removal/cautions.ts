@@ -25,7 +25,7 @@ const MAY_DEDUPLICATE =
 
 const UNCHECKED_RELEASE: Warning = {
   kind: "unchecked_release",
-  text: "By default, this library does not compare the token when it extends or releases a lock. The old job can therefore overwrite or delete its successor's lock.",
+  text: "Depending on its version and settings, this library may not compare the token when it extends or releases a lock. The old job could then overwrite or delete its successor's lock.",
 };
 
 const CHECK_QUEUE = "Check that the job is no longer queued, delayed, retrying or running.";

@@ -24,8 +24,9 @@ export function joinNodes(
   // A copy of another node is traced only on request, or as the last resort.
   const isCopy = [...traced.keys()].some((master) => !independent.includes(master));
   const joined = isCopy ? [...traced.keys()] : independent;
+  const toUntraced = (master: Master) => ({ period: null, errorMs: 0, isDown: master.status().state === "down" });
   const join = joinAttempts({
-    nodes: joined.map((master) => ({ node: master.id, period: null, errorMs: 0, ...traced.get(master) })),
+    nodes: joined.map((master) => ({ node: master.id, ...toUntraced(master), ...traced.get(master) })),
     streams: joined.flatMap(
       (master) =>
         traced.get(master)?.streams.map((each) => ({ ...each, node: master.id, ownDatabase: master.database })) ?? [],

@@ -162,10 +162,11 @@ export const traceRefused = endpoint("POST /trace", {
     const traced = await runTrace(context, request, async () => ({ targets, areAllTraced: false }));
     const { keys, node, durationMs, endedBy, notes } = traced;
     const locks = await inventory.lookup.readLocks(keys.map(({ resource }) => resource));
+    const confirmed = inventory.names.selectConfirmed([...locks.values()]);
     const refused = keys.map((key) => ({
       ...{ ...lockIdsOf(key.resource), resource: key.resource, field: key.field, attempts: key.refused.count },
       fieldAdvice: key.field === null ? undefined : adviseOnField(key.resource, key.field),
-      isConfirmed: locks.get(key.resource)?.certainty === "confirmed",
+      isConfirmed: confirmed.has(key.resource),
       hasSameHolder: key.hasSameHolder,
       conclusions: selectConclusions(traced, key.resource),
       clients: key.clients.flatMap(({ address, name, refused: { count } }) =>

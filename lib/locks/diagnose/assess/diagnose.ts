@@ -27,7 +27,7 @@ import { findHolderState } from "./holder-state";
 import { findBaseline } from "./limits";
 import { describeNodeLosses } from "./node-losses";
 import { describeDeadlockDoubt, nameDeadlocked, ONE_OR_MANY_HOLDS } from "./owner-advice";
-import { describeImpact, escapeClientText, formatAge } from "./phrases";
+import { describeImpact, escapeClientText, formatAge, WHO_KEEPS_RENEWING } from "./phrases";
 import { isProgressing } from "./progress";
 import { measureStatedAgeMs } from "./stated-age";
 
@@ -74,7 +74,7 @@ const STATEMENTS: Partial<Record<ConditionKind, (facts: LockFacts, evidence: str
   stated_age: describeLongHold,
   renewed_long: (facts) => [
     `${describeAge(facts)} and renewed at least ${countOf(facts.hold.renewals, "time")}`,
-    facts.hold.ttlJump || facts.purpose !== "mutex" ? null : "A hung job keeps renewing, and so does a leader.",
+    facts.hold.ttlJump || facts.purpose !== "mutex" ? null : WHO_KEEPS_RENEWING,
   ],
   split: (_, evidence) => ["No client has a quorum", evidence],
   leftover: (_, evidence) => ["Keys remain on too few nodes for a quorum", evidence],

@@ -35,6 +35,13 @@ export function findHolderState(facts: LockFacts): HolderState | null {
   return { connection: CONNECTIONS[status], renewal: findRenewalState(facts) };
 }
 
+/** Whether the keys were seen renewed, and nothing shows that this has ended. */
+export function isRenewed(facts: LockFacts): boolean {
+  const wasRenewed = facts.hold.renewals > 0 || facts.tracedRenewalAt !== undefined;
+  const isGone = facts.isRevoked || findHolderState(facts)?.connection === "disconnected";
+  return wasRenewed && !isGone && detectStoppedRenewal(facts) !== true;
+}
+
 /**
  * Whether enough renewals were seen to know their interval. A single interval is measured too short if the console read
  * its start late.

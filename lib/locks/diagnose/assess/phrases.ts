@@ -14,6 +14,7 @@ import { findForceExpire, listForced } from "../../holds/removals/forced-tokens"
 import type { FairQueue } from "../waits/fair-queues";
 import { findRefusal } from "./actions";
 import type { LockFacts } from "./facts";
+import { isRenewed } from "./holder-state";
 import { formatCheck, investigate, type Plan, type Step } from "./plan";
 import { describeRestoring } from "./restoring";
 
@@ -44,7 +45,8 @@ export function describeRemoval(facts: LockFacts, check: string, note?: string):
       buttons: ["force_expire"],
     };
   // A missing unlock leaves a re-entered lock renewed for as long as its process runs.
-  const mayNeverExpire = verdict.noExpiry || refusals?.extendsTtl || layout?.holdCount !== undefined;
+  const mayNeverExpire =
+    verdict.noExpiry || refusals?.extendsTtl || layout?.holdCount !== undefined || isRenewed(facts);
   const ways = [refusal === undefined ? "force-expire" : [], howToClear ?? (mayNeverExpire ? [] : "wait for the TTL")];
   return {
     check,
@@ -65,6 +67,7 @@ export const PAUSE_ATTEMPTS = "stop new attempts on this lock, let running ones 
 export const CHECK_UNIT =
   "The TTL is over a year. Check its unit, and whether the client passes a timestamp instead of a duration.";
 
+export const WHO_KEEPS_RENEWING = "A hung job keeps renewing, and so does a leader, or code that skipped its release.";
 export const ONLY_IF_BLOCKED = "Act only if work is blocked.";
 export const ONLY_IF_LOCK = "Act only if this key is a lock, and work is blocked.";
 

@@ -34,10 +34,18 @@ export async function readFairQueues(
 async function readQueue(master: Master, keys: FairQueueKeys, wallNow: number): Promise<FairQueue | null> {
   const queue = await master.waiters({ kind: "list", key: keys.queue });
   if (queue.kind !== "waiters" || queue.count === 0) return null;
-  const timeouts = await master.waiters({ kind: "sorted_set", key: keys.timeouts });
-  const { entries: timed = null, scores = null } = timeouts.kind === "waiters" ? timeouts : {};
+  const sets = await Promise.all(keys.deadlines.map((key) => master.waiters({ kind: "sorted_set", key })));
+  const findDeadline = (entry: Buffer): number | undefined => {
+    for (const set of sets) {
+      if (set.kind !== "waiters") return undefined;
+      const index = set.entries?.findIndex((other) => other.equals(entry)) ?? -1;
+      // The unread part of a long set may have the entry.
+      if (index >= 0 || set.count > (set.entries?.length ?? 0)) return set.scores?.[index];
+    }
+    return undefined;
+  };
   const listed = (queue.entries ?? []).map((entry) => {
-    const endsAt = scores?.[timed?.findIndex((other) => other.equals(entry)) ?? -1] ?? Number.POSITIVE_INFINITY;
+    const endsAt = findDeadline(entry) ?? Number.POSITIVE_INFINITY;
     return { channel: `${keys.channel}:${entry.toString("latin1")}`, leftMs: endsAt - wallNow };
   });
   // The next client that tries removes the entries at the head whose time is over.

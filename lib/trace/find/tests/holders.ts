@@ -25,8 +25,11 @@ function selectOverlaps({ join }: TraceFacts, cause: Overlap["cause"]): { overla
   return { overlaps, found: isProven ? { provesOverlap: true } : { level: "guess" } };
 }
 
-function nameOwners(holds: readonly JoinedHold[], { join }: TraceFacts): (string | null)[] {
-  return distinct(holds.map(({ token }) => nameOwner(token, join))).sort();
+/** A hold without a known owner may be that of any client, so it counts only if fewer than `least` are known. */
+function nameOwners(holds: readonly JoinedHold[], { join }: TraceFacts, least: number = 1): (string | null)[] {
+  const owners = distinct(holds.map(({ token }) => nameOwner(token, join))).sort();
+  const known = owners.filter((label) => label !== null);
+  return known.length < least ? owners : known;
 }
 
 function listMoments(rounds: readonly JudgedRound[], { node }: TraceFacts): number[] {
@@ -36,7 +39,7 @@ function listMoments(rounds: readonly JudgedRound[], { node }: TraceFacts): numb
 export function sharesToken(facts: TraceFacts): readonly Found[] {
   const { overlaps, found } = selectOverlaps(facts, "shared_token");
   const holds = overlaps.flatMap(({ first, second }) => [first, second]);
-  return holds.length === 0 ? [] : [{ ...found, clients: nameOwners(holds, facts) }];
+  return holds.length === 0 ? [] : [{ ...found, clients: nameOwners(holds, facts, 2) }];
 }
 
 /** Without a proven overlap, it is a risk if other clients both wrote without NX, and a guess if a pool may have. */

@@ -48,7 +48,7 @@ export function rejectsWrites(facts: TraceFacts): readonly Found[] {
   ];
 }
 
-/** `count` is the number of attempts, if the other nodes are too few for a quorum. */
+/** `count` is the number of attempts, if too few nodes remain for a quorum. `items` has error codes, or down nodes. */
 export const missesNodes = eachClient((client, facts) => {
   const attempts = listRounds(client, "attempt");
   const nodes = listMissedNodes(client.rounds, facts.join);
@@ -57,6 +57,10 @@ export const missesNodes = eachClient((client, facts) => {
   const isHopeless = ({ commands }: JudgedRound): boolean =>
     [...commands.values()].filter(({ isDone }) => !isDone).length > spare;
   if (nodes.length === 0 || client.isOneServer || attempts.every(isHopeless)) return null;
+  // A client that asks in turn keeps the keys that it has while it waits for a node that does not answer.
+  const down = facts.join.nodes.flatMap(({ node, isDown }) => (isDown ? node : []));
+  if (down.length > 0 && (measureKeptMs(attempts, facts.join)?.ms ?? 0) >= SLOW_MS_MIN)
+    return { nodes, level: "guess", variant: "waiting", items: down };
   const variant = attempts.some(({ outcome }) => outcome === "may_hold") ? "kept" : undefined;
   const count = nodes.length > spare ? attempts.length : 0;
   // A client that keeps its keys may lock on fewer nodes by design. So may one that asks one server and is refused.

@@ -431,3 +431,11 @@ test.each([
   });
   expect(describeEvidence(facts, assess(facts)).find(({ kind }) => kind === "expiring")?.text).toContain(words);
 });
+
+test("nobody is told to wait for the TTL of a lock that is renewed", () => {
+  const waits = (changes: FactChanges): boolean => adviceFor(HELD, changes).reason.includes("wait for the TTL");
+  const overdue = (hold: FactChanges["hold"]): FactChanges => ({ ...OVERDUE, hold: { ...OVERDUE.hold, ...hold } });
+  const renewed = [OVERDUE, overdue({ renewals: 1 }), { ...overdue({ renewals: 0 }), tracedRenewalAt: 0 }, HUNG];
+  expect(renewed.map(waits)).toEqual([false, false, false, false]);
+  expect([overdue({ renewals: 0 }), overdue(STOPPED.hold)].map(waits)).toEqual([true, true]);
+});

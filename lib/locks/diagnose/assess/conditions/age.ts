@@ -13,7 +13,7 @@ import { listHolderSteps } from "../holder-steps";
 import { findBaseline, findHoldLimitMs, findStuckLimitMs, hasBaseline } from "../limits";
 import { adviseOnTraffic, ONE_OR_MANY_HOLDS } from "../owner-advice";
 import { listExpirySteps } from "../past-advice";
-import { describeImpact } from "../phrases";
+import { describeImpact, WHO_KEEPS_RENEWING } from "../phrases";
 import { investigate, type Plan } from "../plan";
 import { isJudgedByProgress } from "../progress";
 import { detectStatedAge, measureStatedAgeMs } from "../stated-age";
@@ -80,7 +80,7 @@ export const RENEWED_LONG: ConditionRow = {
     kind: "renewed_long",
     text: ttlJump
       ? `Held for over ${formatDuration(ENDLESS_MS)}.`
-      : `Renewed for over ${formatDuration(ENDLESS_MS)}. A hung job keeps renewing, and so does a leader.`,
+      : `Renewed for over ${formatDuration(ENDLESS_MS)}. ${WHO_KEEPS_RENEWING}`,
     numbers: { heldMs: Math.round(heldMs ?? 0), renewals },
   }),
   advice: (facts) => ({ fact: "The lock has been renewed for minutes.", ...adviseOnHolder(facts) }),
@@ -143,8 +143,9 @@ function describeRenewalDoubt(facts: LockFacts): string {
   const { holder, hold, purpose } = facts;
   const { renewal, connection } = findHolderState(facts) ?? {};
   if (holder !== null || hold.renewals === 0 || purpose !== "mutex") return "";
-  if (renewal !== "once" && renewal !== "unknown")
-    return hasBaseline(hold) || connection === "disconnected" ? "" : "Its holder may be a leader.";
+  const isRegular = renewal !== "once" && renewal !== "unknown";
+  if (isRegular && (connection === "disconnected" || renewal === "stopped")) return "";
+  if (isRegular) return `Its holder may ${hasBaseline(hold) ? "" : "be a leader, or "}have skipped its release.`;
   const once = hold.renewals === 1 ? " once" : "";
   const jump = hold.ttlJump ? ", and its TTL jumped: check the unit that the client passes" : "";
   return `The lock was renewed${once}${jump}. Its holder may have exited since, or still be working.`;

@@ -14,6 +14,12 @@
       </dependencies>
     </profile>
     <profile>
+      <id>redisson-4.9</id>
+      <dependencies>
+        <dependency><groupId>org.redisson</groupId><artifactId>redisson</artifactId><version>4.9.0</version></dependency>
+      </dependencies>
+    </profile>
+    <profile>
       <id>redisson-3</id>
       <dependencies>
         <dependency><groupId>org.redisson</groupId><artifactId>redisson</artifactId><version>3.27.2</version></dependency>
