@@ -95,7 +95,8 @@ interface TokenState {
   judged: number;
   /** Its latest hold, until a failed attempt follows it. */
   hold: JoinedHold | undefined;
-  holdCount: number;
+  /** Its holds, and the attempts that one of them refused. */
+  requestCount: number;
   hasFailed: boolean;
   hasGivenUp: boolean;
   hadKey: boolean;
@@ -123,7 +124,7 @@ export function judgeRounds(rounds: readonly JudgedRound[], setup: JudgeSetup): 
       rounds: byToken.get(token) ?? [],
       judged: 0,
       hold: undefined,
-      holdCount: 0,
+      requestCount: 0,
       hasFailed: false,
       hasGivenUp: false,
       hadKey: keys.length > 0,
@@ -139,6 +140,7 @@ export function judgeRounds(rounds: readonly JudgedRound[], setup: JudgeSetup): 
     const hold = findHold(round, state, open, setup);
     const { host, isTokenless } = findFirst(round);
     if (round.mayShareToken) sharingHosts.add(host);
+    state.requestCount += Number(round.kind === "attempt" && round.mayShareToken === true);
     // What seems late for an earlier hold may come from a request that joined a later one.
     if (isTokenless && hold?.isFollowed && sharingHosts.has(host)) round.doubt = "unproven";
     state.hadKey ||= listDone(round).length > 0;
@@ -223,8 +225,8 @@ function findHold(round: JudgedRound, state: TokenState, open: OpenHolds, setup:
   const followsRefusal = before?.kind === "attempt" && state.hasFailed && isPromptlyAfter(round, before, setup.errorMs);
   const mayBeRefused =
     hold !== undefined && (followsRefusal || (state.hasFailed && !isHolding) || followsRefusingRead(round, hold));
-  const mayBeCleanUp = round.kind === "release" && hold?.isUnique === false && mayBeRefused;
-  if (hold === undefined ? latest?.isUnique !== true || state.holdCount > 1 : mayBeCleanUp) round.doubt = "unproven";
+  const mayRepeat = latest?.isUnique !== true || state.requestCount > 1;
+  if (mayRepeat && (hold === undefined || (round.kind === "release" && mayBeRefused))) round.doubt = "unproven";
   return hold;
 }
 
@@ -320,7 +322,7 @@ function judgeAttempt(round: JudgedRound, state: TokenState, setup: JudgeSetup):
   const keys = done.flatMap(({ key }) => key ?? []);
   const { isBlind = false, values = [] } = done[0] ?? {};
   const validUntil = findValidUntil(round, keys, state.quorum);
-  state.holdCount += 1;
+  state.requestCount += 1;
   state.hold = { ...createHold({ token, outcome, from, keys, validUntil }, values[0]), isBlind, sender: round };
   return state.hold;
 }
@@ -338,7 +340,7 @@ function findOutcome(
   round: Round,
   { quorum, askedCount, rounds, judged }: TokenState,
   setup: JudgeSetup,
-): { readonly outcome: Outcome; readonly from: number } {
+): { readonly outcome: Exclude<Outcome, "own_token">; readonly from: number } {
   const next = rounds.slice(judged, judged + 3);
   // A key that refuses its own client's retry is no vote.
   const grants = listDone(round).map(({ at, key }) => ({ from: at, until: (key?.until ?? at) + setup.errorMs }));

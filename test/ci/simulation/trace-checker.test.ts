@@ -138,6 +138,7 @@ test("clients in two databases get a guess that names both", async () => {
 test.each([
   ["the clean-up of a client that gave up a hold with the same name is no late release", 11592],
   ["a release in vain is no proof against a hold before the latest", 200190],
+  ["a client with keys on different nodes in two holds counts once", 20266959],
   ["a script after a refusing GET may be a clean-up", 201119],
   ["of two releases from one host, the one that finds no key is the late one", 202972],
   ["a release that reaches one node late is not two", 207959],
@@ -195,6 +196,7 @@ test.each([
 
 test.each([
   ["a release in vain with a token of several holds gets no all-clear", 20268010],
+  ["a clean-up after a refusal is no late release of the token's expired hold", 20261552],
   ["the DEL of a request that joined a hold is no late release of an earlier one", 20270125],
   ["the DEL of a request that was silently let in proves no overlap", 20275615],
   ["a slow node's attempt from before the trace does not shift the later ones of its token", 20277755],

@@ -144,13 +144,11 @@ export function losesKeys(facts: TraceFacts): readonly Found[] {
 /** `items` has the nodes of each client. */
 export function usesSeparateNodes(facts: TraceFacts): readonly Found[] {
   const { overlaps, found } = selectOverlaps(facts, "separate");
-  const places = overlaps
-    .flatMap(({ first, second }) => [first, second])
-    .map(({ token, keys }) => ({ label: nameOwner(token, facts.join), nodes: distinct(keys.map(({ node }) => node)) }));
-  const byText = new Map(places.map((each) => [`${each.label} ${each.nodes.sort()}`, each]));
-  const shown = [...byText].sort(([a], [b]) => a.localeCompare(b)).map(([, place]) => place);
-  const items = shown.map(({ nodes }) => joinWithAnd(nodes));
-  return shown.length === 0 ? [] : [{ ...found, clients: shown.map(({ label }) => label), items }];
+  const holds = overlaps.flatMap(({ first, second }) => [first, second]);
+  const listNodes = ({ keys }: JoinedHold): string => joinWithAnd(distinct(keys.map(({ node }) => node)).sort());
+  const places = new Map(holds.map((hold) => [`${nameOwner(hold.token, facts.join)} ${listNodes(hold)}`, hold]));
+  const items = [...places].sort(([a], [b]) => a.localeCompare(b)).map(([, hold]) => listNodes(hold));
+  return holds.length === 0 ? [] : [{ ...found, clients: nameOwners(holds, facts, 2), items }];
 }
 
 /** A standby also fails to extend, but then tries to acquire. A cache also sends EXPIRE for a key that it does not have. */
