@@ -49,10 +49,15 @@ function ConnectionDialog({ id }: { readonly id: string | undefined }): ReactNod
 
 type FormProps = { readonly saved: Connection | undefined; readonly taken: readonly string[] };
 
+function findFreeName(taken: readonly string[]): string {
+  let name = "my-redis";
+  for (let number = 2; taken.includes(name); number += 1) name = `my-redis-${number}`;
+  return name;
+}
+
 function Form({ saved, taken }: FormProps): ReactNode {
-  const { id = "my-redis", nodes = "", keyPatterns, readOnly, identifyHolders, tlsCa, tlsCert } = saved ?? {};
-  const [form, setForm] = useState<ConnectionForm>({
-    id,
+  const { id = findFreeName(taken), nodes = "", keyPatterns, readOnly, identifyHolders, tlsCa, tlsCert } = saved ?? {};
+  const [edited, setForm] = useState<Omit<ConnectionForm, "id"> & Partial<ConnectionForm>>({
     nodes,
     keyPatterns,
     readOnly,
@@ -61,6 +66,8 @@ function Form({ saved, taken }: FormProps): ReactNode {
     tlsCa,
     tlsCert,
   });
+  // The other connections may load after the form has opened.
+  const form: ConnectionForm = { id, ...edited };
   const [test, setTest] = useState<ConnectionTest | null>(null);
   const { isBusy, problem, act } = useAct();
   const result = useRef<HTMLDivElement>(null);
@@ -79,6 +86,9 @@ function Form({ saved, taken }: FormProps): ReactNode {
       setTest(null);
       const answer = await submitConnection({
         ...form,
+        // These fields start empty, so empty means unchanged. An empty string would remove the saved secret.
+        password: form.password || undefined,
+        tlsKey: form.tlsCert ? form.tlsKey || undefined : form.tlsKey,
         pins,
         dryRun,
         allowUnreachable: isDegraded,

@@ -16,7 +16,8 @@ type Props = { readonly event: Extract<HistoryEvent, { readonly kind: "action" }
 const UNDO_MS = 3_600_000;
 
 /** What was requested, and what each node replied. */
-export function ActionDetails({ event: { id, at, action, target, actor } }: Props) {
+export function ActionDetails({ event }: Props) {
+  const { id, at, action, target, subject: lock = target, actor } = event;
   const { setFilter } = useEventFilter();
   const state = useAction(id);
   const isRecent = useServerTime((now) => now !== null && now - at < UNDO_MS);
@@ -38,12 +39,12 @@ export function ActionDetails({ event: { id, at, action, target, actor } }: Prop
           <UndoButton size="small" items={listRestorable(target, entry?.details)} />
         )}
         {isLock && (
-          <Link href={getLockPath(resourceIdOf(target))} prefetch={false} className="text-accent underline">
+          <Link href={getLockPath(resourceIdOf(lock))} prefetch={false} className="text-accent underline">
             View lock
           </Link>
         )}
         {isLock && (
-          <Button size="small" onClick={() => setFilter({ resource: target })}>
+          <Button size="small" onClick={() => setFilter({ resource: lock })}>
             Filter by lock
           </Button>
         )}

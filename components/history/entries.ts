@@ -42,12 +42,19 @@ function isPartOf(event: HistoryEvent, outage: Extract<HistoryEvent, { readonly 
   return event.until >= outage.at && (outage.until === null || event.at <= outage.until + RECOVERY_MS);
 }
 
+/** The timeline and the export have shorter gaps too. */
+const LISTED_GAP_MS_MIN = 1000;
+
+function isListed(event: HistoryEvent): boolean {
+  return event.kind !== "gap" || event.until === null || event.until - event.at >= LISTED_GAP_MS_MIN;
+}
+
 /** Joins the events of one outage, one server event's overlaps, and one stall's reruns. @param events newest first */
 export function groupEvents(events: readonly HistoryEvent[]): Entry[] {
   const entries: { readonly events: [HistoryEvent, ...HistoryEvent[]]; readonly origins: Origin[] }[] = [];
   const outages = events.filter((event) => event.kind === "outage");
   const byOutage = Map.groupBy(events, (event) => outages.find((outage) => isPartOf(event, outage)) ?? event);
-  for (const event of events.filter((each) => byOutage.has(each))) {
+  for (const event of events.filter((each) => byOutage.has(each) && isListed(each))) {
     const parts = byOutage.get(event)?.filter((each) => each !== event) ?? [];
     const origin = findOrigin(event);
     const isNear = ({ key, at }: Origin): boolean => key === origin?.key && Math.abs(at - origin.at) <= origin.withinMs;

@@ -1,5 +1,5 @@
 import { X } from "lucide-react";
-import { ACTION_CHOICES, HISTORY_KINDS, type HistoryKind } from "@/lib/contract";
+import { HISTORY_KINDS, type HistoryKind } from "@/lib/contract";
 import { useSearchText } from "@/lib/web";
 import { WithheldSearch } from "../locks/withheld-search";
 import { badgeLook } from "../ui/badge";
@@ -21,14 +21,13 @@ const KIND_LABELS: Readonly<Record<HistoryKind, string>> = {
   gap: "No data",
 };
 
-const SELECT_LOOK = "min-h-7 max-sm:min-w-32 max-sm:flex-1";
-
 export function EventFilterBar() {
   const { filter, setFilter } = useEventFilter();
   const search = useSearchText(filter.q, (q) => setFilter({ q }));
   const chosen = [
     { name: "lock", value: filter.resource, drop: () => setFilter({ resource: null }) },
     { name: "user", value: filter.actor, drop: () => setFilter({ actor: null }) },
+    { name: "action", value: filter.action, drop: () => setFilter({ action: null }) },
   ].filter(({ value }) => value !== null);
   return (
     <>
@@ -36,19 +35,10 @@ export function EventFilterBar() {
         aria-label="Event type"
         value={filter.kind ?? ""}
         onChange={({ target }) => setFilter({ kind: HISTORY_KINDS.find((kind) => kind === target.value) ?? null })}
-        className={SELECT_LOOK}
+        className="min-h-7 max-sm:min-w-32 max-sm:flex-1"
       >
         <option value="">All types</option>
         <Options of={HISTORY_KINDS.map((kind) => [kind, KIND_LABELS[kind]])} />
-      </select>
-      <select
-        aria-label="Action"
-        value={filter.action ?? ""}
-        onChange={({ target }) => setFilter({ action: target.value || null })}
-        className={SELECT_LOOK}
-      >
-        <option value="">All actions</option>
-        <Options of={Object.entries(ACTION_CHOICES)} />
       </select>
       <input
         type="search"

@@ -1,19 +1,23 @@
-import { Download } from "lucide-react";
-import { useState } from "react";
+import { type ReactNode, useState } from "react";
 import type { History } from "@/lib/contract";
-import { type EventFilter, exportHistory } from "@/lib/web";
+import { exportHistory, useOlderAction } from "@/lib/web";
 import { Button } from "../ui/button";
-import { useDownload } from "../ui/download";
+import { ClockTime } from "../ui/clock-time";
+import { CopyButton } from "../ui/copy-button";
+import { ExportMenu } from "../ui/export-menu";
 import { groupEvents } from "./entries";
 import { EventFilterBar } from "./event-filter-bar";
 import { EventRow, keyOf } from "./event-row";
 import type { TimeRange } from "./range";
 import { useEventFilter } from "./use-event-filter";
+import { rangeAround, useRange } from "./use-range";
 
 /** Events shown at first, and added by each click on the button. */
 const SHOWN_AT_ONCE = 100;
+const FORMATS = { csv: "for spreadsheets", json: "with the timeline" };
 
-export function EventList({ history: { from, to, events } }: { readonly history: History }) {
+export function EventList({ history }: { readonly history: History }): ReactNode {
+  const { from, to, events, omissions = [] } = history;
   const { filter, isFiltered } = useEventFilter();
   const [shown, setShown] = useState(SHOWN_AT_ONCE);
   const entries = groupEvents(events);
@@ -22,9 +26,18 @@ export function EventList({ history: { from, to, events } }: { readonly history:
       <div className="flex flex-wrap items-center gap-2">
         <h2 className="mr-2 font-semibold text-[15px]">Events</h2>
         <EventFilterBar />
-        <ExportButtons range={{ from, to }} filter={filter} isEmpty={events.length === 0} />
+        <CopyButton text={() => formatForTicket(history)} what="summary">
+          Copy summary
+        </CopyButton>
+        <ExportMenu
+          size="small"
+          formats={FORMATS}
+          createFile={(format) => exportHistory({ from, to }, filter, format)}
+          isEmpty={events.length === 0}
+        />
       </div>
-      {events.length === 0 ? (
+      <OlderMatches from={from} to={to} />
+      {entries.length === 0 ? (
         <p className="text-mute">{isFiltered ? "No events match. Remove a filter or widen the range." : "No events"}</p>
       ) : (
         <ol aria-label="Events" className="divide-y divide-line rounded-xl border border-line bg-panel px-3">
@@ -38,25 +51,31 @@ export function EventList({ history: { from, to, events } }: { readonly history:
           Show {Math.min(SHOWN_AT_ONCE, entries.length - shown)} older
         </Button>
       )}
+      {omissions.length > 0 && <p className="text-[13px] text-mute">{omissions.map(({ text }) => text).join(" ")}</p>}
     </section>
   );
 }
 
-type ExportProps = { readonly range: TimeRange; readonly filter: EventFilter; readonly isEmpty: boolean };
+function formatForTicket({ summary, from, to }: History): string {
+  const link = new URL(window.location.href);
+  // The link must show the same tomorrow, when "last night" is another one.
+  link.searchParams.delete("range");
+  link.searchParams.set("from", new Date(from).toISOString());
+  link.searchParams.set("to", new Date(to).toISOString());
+  return `${summary}\n${link}`;
+}
 
-/** Saves everything in the range that fits the filter. */
-function ExportButtons({ range, filter, isEmpty }: ExportProps) {
-  const { isWorking, save } = useDownload();
-  const disabledReason = isWorking ? "export in progress" : isEmpty ? "no events to export" : null;
-  return (["csv", "json"] as const).map((format) => (
-    <Button
-      key={format}
-      size="small"
-      disabledReason={disabledReason}
-      onClick={() => save(exportHistory(range, filter, format))}
-    >
-      <Download aria-hidden className="size-4" />
-      {format.toUpperCase()}
-    </Button>
-  ));
+/** Offers to extend the range back to the next action that the search finds. */
+function OlderMatches({ from, to }: TimeRange): ReactNode {
+  const at = useOlderAction(from, useEventFilter().filter);
+  const { chooseOwn } = useRange();
+  if (at === null) return null;
+  return (
+    <p>
+      Older actions match, most recently <ClockTime at={at} />.{" "}
+      <Button look="link" size="small" onClick={() => chooseOwn({ from: rangeAround(at).from, to })}>
+        Extend the range
+      </Button>
+    </p>
+  );
 }

@@ -6,7 +6,6 @@ import { useAudit, useCluster, useHistory, useRecordProblem } from "@/lib/web";
 import { RangePicker } from "../ui/range-picker";
 import { Loaded } from "../ui/states";
 import { EventList } from "./event-list";
-import { Summary } from "./summary";
 import { Timeline } from "./timeline";
 import { useEventFilter } from "./use-event-filter";
 import { useTimeRange } from "./use-range";
@@ -32,10 +31,7 @@ export function HistorySection() {
         <Loaded state={state} what="history" className="grid grid-cols-1 gap-3">
           {(history) => (
             <>
-              <div className="rounded-xl border border-line bg-panel">
-                <Timeline history={history} />
-                <Summary history={history} />
-              </div>
+              <Timeline history={history} />
               <EventList history={history} />
             </>
           )}
@@ -48,8 +44,9 @@ export function HistorySection() {
 /** Opens the event that the fragment of the address names. */
 function useOpenedIncident(isReady: boolean): void {
   useEffect(() => {
-    const id = decodeURIComponent(window.location.hash.slice(1));
-    const event = isReady && id !== "" ? document.getElementById(id) : null;
+    // The fragment is not decoded, since that fails for one such as `#50%`.
+    const isNamed = ({ id }: Element): boolean => [id, encodeURIComponent(id)].includes(window.location.hash.slice(1));
+    const event = isReady ? [...document.querySelectorAll("li[id]")].find(isNamed) : undefined;
     const details = event?.querySelector("details");
     if (details == null) return;
     details.open = true;

@@ -131,7 +131,6 @@ export function Lanes({ history, scale }: Props): ReactNode {
   );
 }
 
-/** One period can have many locks, and one lock many periods, so the summary's counts of locks differ from these. */
 function IssuesLane({ history: { events }, scale }: Props): ReactNode {
   const incidents = events.filter(isIncident);
   const periods = events.filter((event) => "evidence" in event);

@@ -12,7 +12,7 @@ export function Timeline({ history }: { readonly history: History }) {
   const { at } = useRange();
   const scale = timeScaleOf(history, useZone());
   return (
-    <section aria-label="Timeline" className="relative">
+    <section aria-label="Timeline" className="relative rounded-xl border border-line bg-panel">
       <Lanes history={history} scale={scale} />
       <div className="sr-only">
         <CountsTable locks={history.locks} />

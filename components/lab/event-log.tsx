@@ -20,7 +20,7 @@ export function EventLog({ run }: { readonly run: LabRun }) {
     endPx.current = scrollHeight;
   }, [events.length]);
   return (
-    <details className="mt-4" open>
+    <details className="mt-4">
       <summary className="cursor-pointer font-semibold">Event log: {events.length} events</summary>
       {overlaps.length > 0 && (
         <ul aria-label="Two holders" className="mt-2 font-semibold text-bad">

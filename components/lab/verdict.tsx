@@ -17,7 +17,7 @@ export function Verdict({ run, scenario, isPredicting }: Props) {
   const Icon = run.state === "met" ? CircleCheck : isBad ? CircleX : Info;
   const color = run.state === "met" ? "text-ok" : isBad ? "text-bad" : "";
   return (
-    <section aria-label="Result" className="mt-4 rounded-lg border border-line p-3">
+    <section aria-label="Result" className="rounded-lg border border-line p-3">
       <p className={`flex items-center gap-2 font-semibold ${color}`}>
         <Icon aria-hidden className="size-4 shrink-0" />
         {isRunOn(run) ? "Checks appear when the run ends" : stateWords(run)}

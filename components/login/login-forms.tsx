@@ -7,8 +7,10 @@ import { TextField } from "../ui/field";
 import { Problem } from "../ui/states";
 import { useAct } from "../ui/use-act";
 
+type LoginProps = { readonly takesFocus: boolean; readonly onLoggedIn: () => void };
+
 /** @param onLoggedIn called when the session has begun */
-export function LoginForm({ onLoggedIn }: { readonly onLoggedIn: () => void }) {
+export function LoginForm({ takesFocus, onLoggedIn }: LoginProps) {
   const [name, setName] = useState("");
   const [password, setPassword] = useState("");
   return (
@@ -18,6 +20,7 @@ export function LoginForm({ onLoggedIn }: { readonly onLoggedIn: () => void }) {
         name="name"
         autoComplete="username"
         autoCapitalize="none"
+        autoFocus={takesFocus}
         required
         value={name}
         onChange={setName}

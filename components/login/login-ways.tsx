@@ -26,7 +26,7 @@ export function LoginWays({ onLoggedIn, next, isOther = false }: Props) {
           {isOther ? "Log in as another user" : "Log in with single sign-on"}
         </a>
       )}
-      {ways?.password !== false && <LoginForm onLoggedIn={onLoggedIn} />}
+      {ways?.password !== false && <LoginForm takesFocus={next !== undefined} onLoggedIn={onLoggedIn} />}
       {ways?.token === true && <TokenForm isOnlyWay={!(ways.password || ways.singleSignOn)} onLoggedIn={onLoggedIn} />}
     </div>
   );

@@ -1,7 +1,7 @@
 "use client";
 
 import clsx from "clsx";
-import type { ComponentProps, FocusEvent, MouseEvent } from "react";
+import { type ComponentProps, type FocusEvent, type MouseEvent, useRef } from "react";
 import { useFocusAfterRemoval } from "./return-focus";
 import { useDisabledReason } from "./tooltip";
 
@@ -37,9 +37,15 @@ export function Button(given: Props) {
     noteFocus(event);
     listeners.onFocus(event);
   };
-  const onDisabledClick = (event: MouseEvent): void => {
-    event.preventDefault();
-    listeners.onClick(event);
+  const firstClickLabel = useRef<string | null>(null);
+  const click = (event: MouseEvent<HTMLButtonElement>): void => {
+    const label = event.currentTarget.textContent;
+    if (event.detail <= 1) firstClickLabel.current = label;
+    // The second click of a double click must not press what the first has put there, such as Start after Stop.
+    const isUnintended = label !== firstClickLabel.current;
+    if (isDisabled || isUnintended) event.preventDefault();
+    else onClick?.(event);
+    if (isDisabled) listeners.onClick(event);
   };
   const button = (
     <button
@@ -48,7 +54,7 @@ export function Button(given: Props) {
       {...listeners}
       {...(isDisabled ? { "aria-disabled": true, title: undefined, type: "button" as const } : {})}
       onFocus={onFocus}
-      onClick={isDisabled ? onDisabledClick : onClick}
+      onClick={click}
       className={clsx(
         "inline-flex items-center justify-center gap-1.5 rounded-lg border font-semibold transition-colors",
         "disabled:cursor-default disabled:text-mute aria-disabled:cursor-not-allowed",

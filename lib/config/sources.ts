@@ -201,7 +201,7 @@ function readFile({ root, file, env, isOptional, errors, warnings }: FileRequest
   } catch (error) {
     // EISDIR: a folder named .env is a virtual environment of Python.
     if (!isOptional || (error as NodeJS.ErrnoException).code !== "EISDIR")
-      errors.push(`${file} cannot be read (${describeFileError(error)}).`);
+      errors.push(`${path} cannot be read (${describeFileError(error)}).`);
     return [];
   }
 }

@@ -5,6 +5,7 @@ import { isUtf8 } from "node:buffer";
 import { X509Certificate } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { homedir } from "node:os";
+import { isAbsolute, resolve } from "node:path";
 import { createSecureContext, type SecureContext } from "node:tls";
 
 /** The first three are for TLS, and named as the options of redis-cli. */
@@ -87,9 +88,10 @@ const FILE_ERRORS: Readonly<Record<string, string>> = {
 
 /** Why a file cannot be read, and the fix. */
 export function describeFileError(error: unknown): string {
-  const { code, message } = error as NodeJS.ErrnoException;
+  const { code, message, path } = error as NodeJS.ErrnoException;
   if (code === undefined) return message;
-  return code in FILE_ERRORS ? `${code}: ${FILE_ERRORS[code]}` : code;
+  const fullPath = path === undefined || isAbsolute(path) ? "" : `; the full path is ${resolve(path)}`;
+  return (code in FILE_ERRORS ? `${code}: ${FILE_ERRORS[code]}` : code) + fullPath;
 }
 
 /**

@@ -28,7 +28,8 @@ export function alertsOf(config: ClusterConfig, parts: AlertingParts): Alerts {
   const { clock, wallClock } = parts;
   const linkTo = (page: string): string => {
     const url = new URL(publicUrl + page);
-    if (parts.clusters().length > 1) url.searchParams.set("cluster", id);
+    // A removed cluster is no longer listed while it sends its last messages.
+    if (parts.clusters().some((other) => other.id !== id)) url.searchParams.set("cluster", id);
     return url.href;
   };
   let rulesApplyAt = 0;

@@ -67,7 +67,14 @@ export { type ConnectionForm, removeConnection, submitConnection, useConnections
 export type { Loadable } from "./queries/use-data";
 export { type DiscoveryState, sampleOtherDatabases, useDiscovery, useKeySample } from "./queries/use-discovery";
 export { useFamilies, useFamilyTotal, useOwnLock } from "./queries/use-families";
-export { type EventFilter, useDefaultStart, useHistory, useLastDay, useMoment } from "./queries/use-history";
+export {
+  type EventFilter,
+  useDefaultStart,
+  useHistory,
+  useLastDay,
+  useMoment,
+  useOlderAction,
+} from "./queries/use-history";
 export { type RangeRequest, useHolds, useStats } from "./queries/use-holds";
 export { useIssueLock, useLock } from "./queries/use-lock";
 export { type LockPage, presetCounts, useCalmPage, useLockPage, useLocks, useLocksNamed } from "./queries/use-locks";

@@ -40,6 +40,7 @@ export const CHANGES: { [Name in keyof Entries]: Change<Entries[Name]>[] } = {
   openapi: [
     { step: "no longer have `needsGuard`", affects: (line) => line.includes("needsGuard") },
     { step: "no longer have `mayRepeat`", affects: (line) => line.includes(" .mayRepeat") },
+    { step: "no longer has `summaryItems`", affects: (line) => line.includes(" .summaryItems") },
     { step: "a warning's `isPrevented`", affects: (line) => line.includes(" .isPrevented") },
     {
       step: "the warnings `constant_value`, `holders_indistinguishable` and `not_watched`",

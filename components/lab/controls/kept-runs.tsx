@@ -14,7 +14,7 @@ export function KeptRuns({ lab: { runs, scenarios }, shown }: Props) {
   if (runs.length === 0) return null;
   const titleOf = (run: LabRunSummary) => scenarios.find(({ id }) => id === run.scenario)?.title ?? run.scenario;
   return (
-    <details className="rounded-xl border border-line bg-panel px-4 py-2.5" open={runs.length > 1}>
+    <details className="rounded-xl border border-line bg-panel px-4 py-2.5">
       <summary className="cursor-pointer font-semibold">Recent runs: {runs.length}</summary>
       <ol className="mt-2 grid gap-1">
         {runs.map((run) => (

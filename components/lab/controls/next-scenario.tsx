@@ -15,11 +15,9 @@ export function NextScenario({ scenarios, after }: Props) {
   const next = scenarios[scenarios.indexOf(after) + 1];
   if (next === undefined) return null;
   return (
-    <p className="mt-4">
-      <Button isLong onClick={() => choose(next)}>
-        Next: {next.title}
-        <ArrowRight aria-hidden className="size-4" />
-      </Button>
-    </p>
+    <Button isLong onClick={() => choose(next)}>
+      Next: {next.title}
+      <ArrowRight aria-hidden className="size-4" />
+    </Button>
   );
 }

@@ -21,22 +21,16 @@ const MARKS: readonly (readonly [mark: ReactNode, meaning: string])[] = [
 
 export function Legend() {
   return (
-    <div className="mt-2 text-[13px] text-mute">
-      <ul aria-label="Legend" className="flex flex-wrap gap-x-5 gap-y-1">
-        {MARKS.map(([mark, meaning]) => (
-          <li key={meaning} className="flex items-center gap-1.5">
-            <svg aria-hidden viewBox="0 0 28 14" className="h-3.5 w-7 shrink-0">
-              {mark}
-            </svg>
-            {meaning}
-          </li>
-        ))}
-      </ul>
-      <p className="mt-1">
-        A line without a bar: a token that is pending, left over or revoked. Node lanes: solid while up, dashed while
-        paused. Faults are real unless the event log marks them as emulated.
-      </p>
-    </div>
+    <ul aria-label="Legend" className="mt-2 flex flex-wrap gap-x-5 gap-y-1 text-[13px] text-mute">
+      {MARKS.map(([mark, meaning]) => (
+        <li key={meaning} className="flex items-center gap-1.5">
+          <svg aria-hidden viewBox="0 0 28 14" className="h-3.5 w-7 shrink-0">
+            {mark}
+          </svg>
+          {meaning}
+        </li>
+      ))}
+    </ul>
   );
 }
 

@@ -38,7 +38,7 @@ export function VotesTable({ votes }: { readonly votes: readonly Vote[] }) {
           const { icon: Icon, color } = LOOKS[vote.vote];
           return (
             <tr key={`${vote.node} ${vote.resource ?? ""}`} className="border-line border-b last:border-b-0">
-              <th scope="row" className="wrap-anywhere px-2.5 py-2 text-left font-semibold">
+              <th scope="row" className="wrap-break-word px-2.5 py-2 text-left font-semibold">
                 <NodeText>{vote.node}</NodeText>
               </th>
               <Cell>

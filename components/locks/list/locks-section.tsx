@@ -37,7 +37,7 @@ import { KeySearch } from "../key-search";
 import { LocksHeader } from "../locks-header";
 import { PossibleLocksNotice } from "../possible-locks";
 import { RefusedKeysButton } from "../trace/refused-keys";
-import { ExportMenu } from "./export-menu";
+import { LocksExport } from "./export-menu";
 import { HOLDER_RESULTS_TITLE, HolderResults } from "./holder-results";
 import { FamilyChip, PresetChips, ScanStatus, SEARCH_MAX, SearchBox } from "./list-controls";
 import { LocksEmpty } from "./locks-empty";
@@ -106,7 +106,7 @@ export function LocksSection() {
     <div className="grid grid-cols-1 gap-3">
       <LocksHeader current="/locks">
         <RefusedKeysButton className="max-sm:hidden" />
-        <ExportMenu filter={filter} total={secret === null ? (page?.total ?? 0) : 0} />
+        <LocksExport filter={filter} total={secret === null ? (page?.total ?? 0) : 0} />
         <AcquireButton>
           <span>
             Acquire<span className="sr-only"> a lock</span>

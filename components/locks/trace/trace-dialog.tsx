@@ -1,4 +1,4 @@
-import { type MouseEvent, type ReactNode, useEffect, useRef, useState } from "react";
+import { type ReactNode, useEffect, useRef, useState } from "react";
 import {
   describeOneNodeTrace,
   describeTracedNodes,
@@ -85,9 +85,7 @@ export function TraceDialog<
       }),
     );
   };
-  const stop = async ({ detail: clicks }: MouseEvent): Promise<void> => {
-    // The button has replaced the one that starts, so a double click on that reaches it.
-    if (clicks > 1) return;
+  const stop = async (): Promise<void> => {
     setStopProblem(await stopRunningTrace().then((isStopped) => (isStopped ? null : NOT_STOPPED), describeError));
   };
   return (

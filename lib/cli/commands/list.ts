@@ -1,10 +1,12 @@
 import {
+  countOf,
   describeAssumedHeld,
   describeRenewing,
   type ExactKey,
   formatAssumedStatus,
   isAssumedHeld,
   isInvalidFilter,
+  LIKE_DATA,
   type LockList,
   type LockState,
   looksLikeToken,
@@ -47,6 +49,10 @@ export const list: Command = {
   summary: "List locks. SEARCH uses the console's search syntax, such as is:problem or 'lock:import:*'.",
   options: {
     ...SEARCH_OPTIONS,
+    all: {
+      type: "boolean",
+      help: "without SEARCH: also list possible locks that are named like sessions or other data",
+    },
     limit: { type: "string", takes: "N", help: "maximum number of locks (default: all)" },
     certainty: { type: "string", takes: "WHICH", help: "only confirmed or only possible locks (default: both)" },
     sort: { type: "string", takes: "COLUMN", help: "verdict, resource, holder, remaining, since, client or attention" },
@@ -58,8 +64,12 @@ export const list: Command = {
     await readAllKeys(session, output, signal);
     const q = [certainty, ...words].join(" ").trim();
     const query = { q, ...readSearchOptions(values), sort: String(values.sort ?? "verdict") };
+    // As on the Locks page, a search or a family folds nothing. Nor does JSON, whose readers see no note.
+    const isFolded =
+      words.length === 0 && !query.family && values.certainty !== "confirmed" && !values.all && !values.json;
+    const exclude = isFolded ? `${LIKE_DATA} ${query.exclude ?? ""}`.trim() : query.exclude;
     const read = await readLockPages(
-      (range) => session.call("GET /locks", { query: { ...query, ...range } }),
+      (range) => session.call("GET /locks", { query: { ...query, exclude, ...range } }),
       query.sort,
       limit,
     );
@@ -67,6 +77,10 @@ export const list: Command = {
     const found = { ...read, exactKey, locks: await addTracedHolders(read.locks, session) };
     const terms = findHistoryTerms(session, `${q} ${query.exclude ?? ""}`, query.sort);
     output.answer(found, () => printLocks(found, session, output, terms.length > 0));
+    if (isFolded && read.likeData !== undefined)
+      output.note(
+        `Not listed: ${countOf(read.likeData, "key")} named like sessions or other data. To list them, add --all.`,
+      );
     warnOfInvalidFilters(q, output);
     const hasToken = searchWords(query.q).some(looksLikeToken);
     if (exactKey !== undefined) noteExactKey(exactKey, session, output);

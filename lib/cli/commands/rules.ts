@@ -4,25 +4,30 @@ import { findSimilarKeys } from "../explanations/similar-keys";
 import { durationOf, plain, printTable, time } from "../output/text";
 import type { Session } from "../session";
 import { readAllKeys } from "../sessions/observation";
+import { applyRules } from "./rules-apply";
 
 export const rules: Command = {
   isRead: ([verb = "list"]) => verb === "list",
-  takes: "[list | add PATTERN | remove PATTERN] …",
-  summary: "List, add or remove rules that mark matching names as locks or not locks.",
+  takes: "[list | add PATTERN | remove PATTERN | apply FILE] …",
+  summary:
+    "List, add or remove rules that mark matching names as locks or not locks. apply makes the rules equal to a file from rules list --json.",
   options: {
     "not-locks": { type: "boolean", help: "add: the matching keys are not locks" },
     "expected-hold": { type: "string", takes: "TIME", help: "add: a longer hold is a critical issue, such as 10m" },
     intent: { type: "string", takes: "PURPOSE", help: `add: what the locks are for: ${RULE_INTENTS.join(", ")}` },
     runbook: { type: "string", takes: "URL", help: "add: link shown with the locks, their issues and alerts" },
-    yes: { type: "boolean", help: "add: save without checking which locks match" },
+    yes: { type: "boolean", help: "add: save without checking which locks match; apply: skip the confirmation" },
+    "dry-run": { type: "boolean", help: "apply: only show the difference" },
   },
   async run(given, session) {
     const { words, output } = given;
     const [verb = "list", pattern = ""] = words;
+    if (verb === "apply" && words.length === 2) return applyRules(pattern, given, session);
+    if (given.values["dry-run"] === true) throw new UsageError("--dry-run is only for rules apply FILE.");
     if (verb === "list" && words.length <= 1) return printRules(await session.call("GET /rules", {}), output);
     if (verb === "add" && words.length === 2) return addRule(pattern, given, session);
     if (verb !== "remove" || words.length !== 2) {
-      throw new UsageError("Usage: rules list, rules add 'PATTERN' or rules remove 'PATTERN'");
+      throw new UsageError("Usage: rules list, rules add 'PATTERN', rules remove 'PATTERN' or rules apply FILE");
     }
     const rule = (await session.call("GET /rules", {})).rules.find(
       (each) => each.pattern === pattern || each.id === pattern,

@@ -81,6 +81,8 @@ export const trace: Command = {
     const showValues = values.value === true || showsShortValues;
     const traceMs = before?.traceMs ?? TRACE_MS_DEFAULT;
     const durationMs = durationOf("duration", values.duration, untilHolder ? TRACE_MS_MAX : traceMs);
+    if (durationMs < 1 || durationMs > TRACE_MS_MAX)
+      throw new UsageError(`--duration must be between 1ms and ${time(TRACE_MS_MAX)}.`);
     if (resource === null) session.check("POST /trace", []);
     else session.check("POST /locks/{id}/trace", [resource]);
     output.note(COST);

@@ -66,8 +66,24 @@ function mayNameSession(column: string): Expression<SqlBool> {
     OR (LENGTH(${name}) >= 27 AND REPLACE(${name}, '_LOCK', '') <> ${name}))`;
 }
 
-/** @param hidesKeys skips sessions' names and the targets of rules and silences, since matches would reveal a hidden name letter by letter */
-function hasWord(build: Build, word: string, hidesKeys: boolean): Expression<SqlBool> {
+/** A subquery for the shortest of an action's further resources that contains a word of the search. */
+export function selectMatchingResource(build: Build, { q = "", maySee }: ActionFilter): Expression<string | null> {
+  const matches = (q.match(/\S+/g) ?? []).map((word) =>
+    matchWord(build, word, maySee !== undefined).isInName("resource"),
+  );
+  if (matches.length === 0) return sql<null>`NULL`;
+  return build
+    .selectFrom("action_resources")
+    .select("resource")
+    .whereRef("action_resources.action_seq", "=", "actions.seq")
+    .where(build.or(matches))
+    .orderBy(sql`LENGTH(resource)`)
+    .limit(1)
+    .$asScalar();
+}
+
+/** Conditions for a column that contains the word, in any case. */
+function matchWord(build: Build, word: string, hidesKeys: boolean) {
   const pattern = `%${escapeLikePattern(word.toLowerCase())}%`;
   // SQLite lowers only ASCII, and so does PostgreSQL with the collation C.
   const letters = [...new Set(pattern.match(/\P{ASCII}/gu))].filter((letter) => /^\p{Lu}$/u.test(letter.toUpperCase()));
@@ -76,6 +92,12 @@ function hasWord(build: Build, word: string, hidesKeys: boolean): Expression<Sql
   const isIn = (column: string, text = pattern) => sql<SqlBool>`LOWER(${lower(column)}) LIKE ${text} ESCAPE '\\'`;
   const isInName = (column: string) =>
     hidesKeys ? build.and([isIn(column), build.not(mayNameSession(column))]) : isIn(column);
+  return { pattern, isIn, isInName };
+}
+
+/** @param hidesKeys skips sessions' names and the targets of rules and silences, since matches would reveal a hidden name letter by letter */
+function hasWord(build: Build, word: string, hidesKeys: boolean): Expression<SqlBool> {
+  const { pattern, isIn, isInName } = matchWord(build, word, hidesKeys);
   const others = build.selectFrom("action_resources").select("action_seq").where(isInName("resource"));
   const isAboutSession = build.or(["target", "details"].map(mayNameSession));
   return build.or([

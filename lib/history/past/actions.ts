@@ -1,7 +1,7 @@
 import { type ExpressionBuilder, type SqlBool, sql } from "kysely";
 import { EVERY_KEY, HIDDEN_TARGET, type HistoryEvent, namesHiddenKey } from "@/lib/contract";
 import type { Store, Tables } from "@/lib/database";
-import { type ActionFilter, matchesActionFilter } from "../audit/action-filter";
+import { type ActionFilter, matchesActionFilter, selectMatchingResource } from "../audit/action-filter";
 import { DESCRIBED_ACTIONS, describeSubject } from "./action-subject";
 
 /** Actions that are listed one by one. */
@@ -18,6 +18,7 @@ export async function actionEvents(
     .selectFrom("actions")
     .select(["at", "correlation_id as id", "action", "target", "person as actor", "reason", "outcome"])
     .select((build) => furtherResources(build).as("others"))
+    .select((build) => sql<string | null>`${selectMatchingResource(build, filter)}`.as("match"))
     // Matched in SQL, because the details of a bulk action are large. Quotes in users' text are escaped and cannot match.
     .select((build) => build("details", "like", '%"emergency":true%').as("isEmergency"))
     .select(IS_FINISH.as("isFinish"))
@@ -30,10 +31,11 @@ export async function actionEvents(
     .orderBy("seq", "desc")
     .limit(ACTIONS_MAX)
     .execute();
-  const events = rows.map(({ others, isEmergency, isFinish, details: json, ...row }): HistoryEvent => {
+  const events = rows.map(({ others, match, isEmergency, isFinish, details: json, ...row }): HistoryEvent => {
     const details = json === null ? null : JSON.parse(json);
     const isHidden = namesHiddenKey({ ...row, details }, filter.maySee ?? EVERY_KEY);
-    const subject = isHidden || details === null ? undefined : describeSubject(row.target, details);
+    const described = isHidden || details === null ? undefined : describeSubject(row.target, details);
+    const subject = Number(others) > 0 ? findSoughtResource(row.target, match, filter) : described;
     return {
       ...row,
       ...(isHidden ? { target: HIDDEN_TARGET } : {}),
@@ -47,6 +49,19 @@ export async function actionEvents(
   const oldest = events.at(-1)?.at;
   if (events.length < ACTIONS_MAX || oldest === undefined) return events;
   return [...events, ...(await countedActions(store, { ...filter, to: oldest - 1 }, stepMs))];
+}
+
+/** The resource of an action on several that the filter asks for; undefined if that is its target. */
+function findSoughtResource(
+  target: string,
+  match: string | null,
+  { resource, q = "" }: ActionFilter,
+): string | undefined {
+  if (resource !== undefined) return resource === target ? undefined : resource;
+  if (match === null) return undefined;
+  const words = q.toLowerCase().match(/\S+/g) ?? [];
+  const isTargetAsClose = target.length <= match.length && words.some((word) => target.toLowerCase().includes(word));
+  return isTargetAsClose ? undefined : match;
 }
 
 /** Number of actions in each step, newest first. */

@@ -12,6 +12,7 @@ export async function readDoubleHolders(
   { database, owner, ownRows }: Store,
   { from, to, resource }: Range & { readonly resource?: string },
   recent: readonly DoubleHolder[] = [],
+  onLimit?: () => void,
 ): Promise<readonly DoubleHolder[]> {
   const rows = await database
     .selectFrom("double_holders")
@@ -23,6 +24,7 @@ export async function readDoubleHolders(
     .orderBy("at", "desc")
     .limit(INCIDENTS_MAX)
     .execute();
+  if (rows.length === INCIDENTS_MAX) onLimit?.();
   const reports = [
     ...recent.slice(0, INCIDENTS_MAX).map((event) => ({ console: owner.console, event })),
     ...rows.map(({ console, incident }) => ({ console, event: JSON.parse(incident) as DoubleHolder })),

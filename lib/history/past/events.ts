@@ -2,6 +2,7 @@ import {
   type DoubleHolder,
   describeNewPrimaries,
   type HistoryEvent,
+  type HistoryKind,
   isPossibleOverlap,
   type Rerun,
   type ServerEvent,
@@ -39,13 +40,20 @@ interface EventSources {
   readonly doubleHolders: readonly DoubleHolder[];
   readonly serverEvents: readonly ServerEvent[];
   readonly reruns: readonly Rerun[];
+  /** The kinds of which only the newest events were read. */
+  readonly limitedKinds: ReadonlySet<HistoryKind>;
 }
 
-/** What happened in a range and fits the filter, newest first. */
-export async function eventsIn(store: Store, asked: HistoryReadOptions, known: EventSources): Promise<HistoryEvent[]> {
+/** What happened in a range and fits the filter, newest first. `isCut`: some other than actions may be missing. */
+export async function eventsIn(
+  store: Store,
+  asked: HistoryReadOptions,
+  known: EventSources,
+): Promise<{ readonly events: HistoryEvent[]; readonly isCut: boolean }> {
   const { tz: _, kind, showText = (text) => text, ...filter } = asked;
   const isAnyAction = filter.actor !== undefined || filter.action !== undefined || filter.correlation !== undefined;
-  const others = isAnyAction || kind === "action" ? [] : otherEvents(known);
+  const isOnlyActions = isAnyAction || kind === "action";
+  const others = isOnlyActions ? [] : otherEvents(known);
   const fits = fitsWords(filter.q ?? "");
   const chosen = others
     .filter(({ event, resources, words }) => {
@@ -55,9 +63,9 @@ export async function eventsIn(store: Store, asked: HistoryReadOptions, known: E
     .map(({ event }) => event)
     .toSorted(newestFirst);
   const actions = kind === undefined || kind === "action" ? await actionEvents(store, filter, known.stepMs) : [];
-  return [...actions, ...chosen.slice(0, EVENTS_MAX), ...toOverflowEvents(chosen.slice(EVENTS_MAX))].toSorted(
-    newestFirst,
-  );
+  const events = [...actions, ...chosen.slice(0, EVENTS_MAX), ...toOverflowEvents(chosen.slice(EVENTS_MAX))];
+  const isLimited = !isOnlyActions && (kind === undefined ? known.limitedKinds.size > 0 : known.limitedKinds.has(kind));
+  return { events: events.toSorted(newestFirst), isCut: isLimited || chosen.length > EVENTS_MAX };
 }
 
 function otherEvents(known: EventSources): readonly SearchableEvent[] {

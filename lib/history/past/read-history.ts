@@ -12,11 +12,15 @@ import { gapsIn, readFailures } from "./outages";
 import { readReruns } from "./reruns";
 import { readServerEvents } from "./server-events";
 import { readStuckLocks } from "./stuck";
-import { listSummaryItems, summaryOf } from "./summary";
+import { describeDeletions, summaryOf } from "./summary";
 import { type Range, readTimelines } from "./timelines";
 
 /** The approximate maximum number of entries in `History.locks`. */
 const STEPS_MAX = 1440;
+const CUT = {
+  cause: "limit",
+  text: "This range has too many events, so older ones may be missing. Choose a shorter one.",
+} as const;
 
 /** A query of the history. `kind` and the fields of `ActionFilter` filter only the events. */
 export interface HistoryReadOptions extends Omit<ActionFilter, keyof Range>, Range {
@@ -41,18 +45,27 @@ export async function readHistory(
   // The timelines of the range: the states of the quorum and of each node, and the lock counts.
   const lanes = { from, to, stepMs, quorum, nodes, locks: await locksIn(store, asked, stepMs) };
   const { outages, failures } = await readFailures(store, lanes, now);
-  const doubleHolders = (await readDoubleHolders(store, { from, to })).filter(({ lock }) => maySee(lock.resource));
-  const stuck = await readStuckLocks(store, runs, asked, outages, maySee, familyOf);
-  const serverEvents = await readServerEvents(store, asked, maySee);
-  const reruns = (await readReruns(store, asked, familyOf)).filter(({ lock }) => maySee(lock.resource));
+  const limitedKinds = new Set<HistoryKind>();
+  const overlaps = await readDoubleHolders(store, { from, to }, [], () => limitedKinds.add("double_holder"));
+  const doubleHolders = overlaps.filter(({ lock }) => maySee(lock.resource));
+  const stuck = await readStuckLocks(store, runs, asked, outages, maySee, familyOf, () =>
+    limitedKinds.add("stuck").add("ttl"),
+  );
+  const serverEvents = await readServerEvents(store, asked, maySee, (kind) => limitedKinds.add(kind));
+  const allReruns = await readReruns(store, asked, familyOf, () => limitedKinds.add("rerun"));
+  const reruns = allReruns.filter(({ lock }) => maySee(lock.resource));
   const deleted = await readDeleted(store, asked);
   const gaps = gapsIn(lanes, now).map((gap) =>
     deleted.some((each) => each.what === "measurements" && each.from < (gap.until ?? to) && each.until > gap.at)
       ? { ...gap, deleted: true }
       : gap,
   );
-  const sources = { stepMs, failures, stuck, outages, gaps, doubleHolders, serverEvents, reruns };
-  const events = await eventsIn(store, asked, sources);
+  const sources = { stepMs, failures, stuck, outages, gaps, doubleHolders, serverEvents, reruns, limitedKinds };
+  const { events, isCut } = await eventsIn(store, asked, sources);
+  const omissions = [
+    ...(isCut ? [CUT] : []),
+    ...describeDeletions(asked, deleted, tz).map((text) => ({ cause: "deleted" as const, text })),
+  ];
   // This comes from the audit log, which everybody may see, so `maySee` does not apply.
   const freed = await readFreedLocks(store, { from, to });
   const releaseRequests = await countReleaseRequests(store, { from, to });
@@ -66,7 +79,7 @@ export async function readHistory(
     defaultFrom,
     events,
     summary: summaryOf(asked, happened, tz),
-    summaryItems: listSummaryItems(asked, happened, tz),
+    ...(omissions.length > 0 && { omissions }),
   };
 }
 

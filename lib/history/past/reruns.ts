@@ -6,7 +6,12 @@ import { INCIDENTS_MAX } from "./double-holders";
 import type { Range } from "./timelines";
 
 /** The latest reruns in a range, newest first. A rerun is a job that began again after its first hold had expired. */
-export async function readReruns(store: Store, { from, to }: Range, familyOf: FamilyOf): Promise<Rerun[]> {
+export async function readReruns(
+  store: Store,
+  { from, to }: Range,
+  familyOf: FamilyOf,
+  onLimit?: () => void,
+): Promise<Rerun[]> {
   const rows = await store.database
     .selectFrom("holds")
     .selectAll()
@@ -17,6 +22,7 @@ export async function readReruns(store: Store, { from, to }: Range, familyOf: Fa
     .orderBy("started_at", "desc")
     .limit(INCIDENTS_MAX)
     .execute();
+  if (rows.length === INCIDENTS_MAX) onLimit?.();
   return rows.map((row) => {
     const { resource, startedAt: at, rerunAfterMs } = decodeHold(row);
     return {

@@ -22,6 +22,7 @@ export async function readServerEvents(
   { database, ownRows }: Store,
   { from, to }: Range,
   maySee: KeyFilter,
+  onLimit?: (kind: ServerEvent["kind"]) => void,
 ): Promise<ServerEvent[]> {
   const events: ServerEvent[] = [];
   for (const kind of SERVER_EVENT_KINDS) {
@@ -35,6 +36,7 @@ export async function readServerEvents(
       .orderBy("until", "desc")
       .limit(REPORTS_MAX)
       .execute();
+    if (rows.length === REPORTS_MAX) onLimit?.(kind);
     const reports = rows.map(({ console, event }) => ({ console, event: JSON.parse(event) as ServerEvent }));
     // One period of evictions can outlast a console's restart, so its reports from one console may be joined.
     events.push(...groupReports(reports, { isAlike, isDistinct: () => kind !== "eviction" }).map(mergeReports));

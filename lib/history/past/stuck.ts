@@ -40,6 +40,7 @@ export async function readStuckLocks(
   outages: readonly { readonly at: number; readonly until: number | null }[],
   maySee: KeyFilter,
   familyOf: FamilyOf,
+  onLimit: () => void,
 ): Promise<readonly StuckLockGroup[]> {
   const { database, ownRows } = store;
   const rows = await database
@@ -62,6 +63,7 @@ export async function readStuckLocks(
     .orderBy("since", "desc")
     .limit(HOLDS_MAX)
     .execute();
+  if (rows.length === HOLDS_MAX) onLimit();
   // Earlier versions also called a lock stuck that an outage kept from being renewed.
   const isConsequence = ({ from, isInferred }: Hold) =>
     isInferred && outages.some(({ at, until }) => from >= at && from <= (until ?? range.to) + AFTER_OUTAGE_MS);

@@ -47,13 +47,14 @@ interface SummaryFacts {
   readonly gaps: readonly { readonly at: number; readonly until: number | null }[];
 }
 
-/** What happened, as sentences for a ticket. @param timeZone of all times, such as `Europe/Berlin` */
-export function summaryOf(range: Range, happened: SummaryFacts, timeZone: string): string {
-  return [new TimeFormatter(range, timeZone).heading(), ...listSummaryItems(range, happened, timeZone)].join(" ");
+/** A sentence for each period whose records are gone. */
+export function describeDeletions(range: Range, deleted: readonly Deletion[], timeZone: string): string[] {
+  const words = new TimeFormatter(range, timeZone);
+  return deleted.map((each) => describeDeletion(each, words.period({ at: each.from, until: each.until })));
 }
 
-/** The sentences of the summary, without its heading. Incidents come first, because a page shows only the first few. */
-export function listSummaryItems(range: Range, happened: SummaryFacts, timeZone: string): string[] {
+/** What happened, as sentences for a ticket. @param timeZone of all times, such as `Europe/Berlin` */
+export function summaryOf(range: Range, happened: SummaryFacts, timeZone: string): string {
   const words = new TimeFormatter(range, timeZone);
   const { outages, freed, doubleHolders, serverEvents, gaps, deleted = [] } = happened;
   const losses = serverEvents.filter((event) => countAffected(event) > 0);
@@ -80,7 +81,7 @@ export function listSummaryItems(range: Range, happened: SummaryFacts, timeZone:
       serverEvents.filter((event) => countAffected(event) === 0),
       words,
     ),
-    ...deleted.map((each) => describeDeletion(each, words.period({ at: each.from, until: each.until }))),
+    ...describeDeletions(range, deleted, timeZone),
     ...gapSentences(gaps, words),
   ];
   const isCalm = outages.length + freed.length + doubleHolders.length + losses.length === 0;
@@ -88,7 +89,11 @@ export function listSummaryItems(range: Range, happened: SummaryFacts, timeZone:
   const meanwhile = `In the recorded periods: ${calm.charAt(0).toLowerCase()}${calm.slice(1)}`;
   // The claim that nothing happened needs complete records. Deleted holds do not affect it.
   const isKept = deleted.every(({ what }) => what === "holds");
-  return [...(isCalm && isMeasured && isKept ? [gaps.length === 0 ? calm : meanwhile] : []), ...said];
+  return [
+    words.heading(),
+    ...(isCalm && isMeasured && isKept ? [gaps.length === 0 ? calm : meanwhile] : []),
+    ...said,
+  ].join(" ");
 }
 
 function outageSentences(outages: readonly Outage[], words: TimeFormatter, { to }: Range): readonly string[] {

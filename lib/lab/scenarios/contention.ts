@@ -129,7 +129,8 @@ async function runContests(stage: Stage, actors: readonly Actor[], contests: rea
     for (const [index, crowd] of contests.entries()) rounds[index]?.push(await round(stage, actors, crowd));
     stage.show(`Round ${turn + 1} of ${ROUNDS} complete (${contests.length} configurations).`);
   }
-  for (const [index, crowd] of contests.entries()) conclude(stage, crowd, rounds[index] ?? []);
+  const [chosen] = contests.map((crowd, index) => conclude(stage, crowd, rounds[index] ?? []));
+  if (chosen !== undefined) stage.show(chosen);
 }
 
 /** @returns one reply for each process with clients in the contest, in their order */
@@ -148,7 +149,8 @@ function round(stage: Stage, actors: readonly Actor[], crowd: LabCrowd): Promise
   );
 }
 
-function conclude(stage: Stage, crowd: LabCrowd, rounds: readonly Results[]): void {
+/** Records the result of a contest. @returns it as a sentence */
+function conclude(stage: Stage, crowd: LabCrowd, rounds: readonly Results[]): string {
   const name = nameOf(crowd);
   const winsOf = (results: Results) => results.flatMap(({ wins }) => wins);
   const wins = winsOf(rounds[0] ?? []).map((_, client) =>
@@ -157,7 +159,7 @@ function conclude(stage: Stage, crowd: LabCrowd, rounds: readonly Results[]): vo
   stage.record.note({ kind: "contest", name, crowd, wins, tookMs: ROUNDS * ROUND_MS, ...sumsOf(rounds.flat()) });
   const winners = wins.filter((each) => each > 0).length;
   const won = wins.reduce((sum, each) => sum + each, 0);
-  stage.show(`${name}: ${won} ${won === 1 ? "acquisition" : "acquisitions"} by ${winners} of the clients.`);
+  return `${name}: ${won} ${won === 1 ? "acquisition" : "acquisitions"} by ${winners} of the clients.`;
 }
 
 /** How many clients each process has. */

@@ -21,7 +21,8 @@ export async function exportHistory(
 ): Promise<ExportedFile> {
   const history = await call("GET /history", { query: { ...historyQuery(range, filter), tz: "UTC" } });
   const isAction = filter.kind === null || filter.kind === "action";
-  const { entries, isWhole } = isAction ? await readActions(range, filter) : { entries: [], isWhole: true };
+  const { entries, hasAll } = isAction ? await readActions(range, filter) : { entries: [], hasAll: true };
+  const isWhole = hasAll && !history.omissions?.some(({ cause }) => cause === "limit");
   const others = history.events.filter(({ kind }) => kind !== "action" && kind !== "more");
   const times = [range.from, range.to].map((at) => new Date(at).toISOString().slice(0, 16).replaceAll(":", "-"));
   const name = `history-${times.join("-to-")}Z${isWhole ? "" : "-partial"}.${format}`;
@@ -30,7 +31,7 @@ export async function exportHistory(
     const all = { ...history, events: others, actions };
     return { name, type: "application/json", text: `${JSON.stringify(all, null, 2)}\n` };
   }
-  const rows = [...others.map(rowOfEvent), ...actions.map(({ entry }) => rowOfAction(entry))];
+  const rows = [...others.map(rowOfEvent), ...actions.flatMap(({ entry }) => rowsOfAction(entry))];
   return csvFile(name, [
     COLUMNS,
     ...rows
@@ -48,12 +49,26 @@ async function readActions(range: { readonly from: number; readonly to: number }
     entries.push(...page.entries);
     cursor = page.nextCursor;
   }
-  return { entries, isWhole: cursor === null };
+  return { entries, hasAll: cursor === null };
 }
 
-function rowOfAction({ at, target, action, actor, phase, outcome, reason, details }: AuditEntry): Row {
-  const known = phase === "intent" ? "not known" : outcome;
-  return [at, null, "action", target, action, actor, known, reason, JSON.stringify(details)];
+/** The details of an action on several resources. Only the outcome of a bulk action has `items`. */
+interface SeveralResources {
+  readonly resources?: readonly string[];
+  readonly items?: readonly { readonly resource: string; readonly outcome?: string | null }[];
+}
+
+/** One row for each resource of an action, with its own outcome and details. */
+function rowsOfAction({ at, target, action, actor, phase, outcome, reason, details }: AuditEntry): Row[] {
+  const row = (subject: string, result: string | null, own: unknown): Row => {
+    const known = phase === "intent" ? "not known" : result;
+    return [at, null, "action", subject, action, actor, known, reason, JSON.stringify(own)];
+  };
+  const { resources, items, ...shared }: SeveralResources = Object(details);
+  if (!Array.isArray(resources) || resources.length < 2) return [row(target, outcome, details)];
+  return Array.isArray(items)
+    ? items.map((item) => row(item.resource, item.outcome ?? null, { ...shared, ...item }))
+    : resources.map((resource) => row(resource, outcome, shared));
 }
 
 function rowOfEvent(event: HistoryEvent): Row {

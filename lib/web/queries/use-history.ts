@@ -51,6 +51,17 @@ export function useHistory(range: TimeRange | null, filter: Partial<EventFilter>
   return loadable(answer, useConnection().staleBecause);
 }
 
+/** The time of the last action before `from` that a search finds; null if there is none, or no search. */
+export function useOlderAction(from: number, filter: EventFilter): number | null {
+  const { kind = "action", ...query } = historyQuery({ from: 0, to: from - 1 }, filter);
+  const isSearch = kind === "action" && from > 0 && [query.q, query.resource, query.actor].some(Boolean);
+  const read = () => call("GET /audit", { query: { ...query, limit: 1 } });
+  // A relative range keeps moving, which would make the answer flicker.
+  const { data } = useSWR(isSearch ? [keys.audit, query] : null, read, { keepPreviousData: true });
+  const at = data?.entries[0]?.at ?? from;
+  return isSearch && at < from ? at : null;
+}
+
 /** Nodes and problem locks as they were. @param at epoch milliseconds; null = no moment is chosen */
 export function useMoment(at: number | null): Loadable<HistoryMoment> {
   const read = () => call("GET /history/moment", { query: { at: String(at) } });

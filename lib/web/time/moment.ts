@@ -14,6 +14,8 @@ function formatsIn(timeZone: string | undefined) {
   return {
     time: new Intl.DateTimeFormat(LOCALE, time),
     minute: new Intl.DateTimeFormat(LOCALE, { timeZone, hour: "2-digit", minute: "2-digit", hourCycle: "h23" }),
+    // Formatted alone, since browsers and the server differ on the comma after it.
+    weekday: new Intl.DateTimeFormat(LOCALE, { timeZone, weekday: "short" }),
     day: new Intl.DateTimeFormat(LOCALE, day),
     dayOfYear: new Intl.DateTimeFormat(LOCALE, { ...day, year: "numeric" }),
     whole: new Intl.DateTimeFormat(LOCALE, {
@@ -28,21 +30,21 @@ function formatsIn(timeZone: string | undefined) {
 }
 
 /**
- * A time such as `14:03:22`. The date is added if it is not today. The page's header names the zone, so that is added
+ * A time such as `14:03:22`. The weekday and date are added if it is not today. The page's header names the zone, so that is added
  * only if daylight saving time has changed it since.
  *
  * @param at epoch milliseconds
  * @param nowMs epoch milliseconds of the same clock; null = not known, so the date is always shown
  */
 export function formatMoment(at: number, zone: Zone, nowMs: number | null): string {
-  const { time, day, dayOfYear } = FORMATS[zone];
+  const { time, weekday, day, dayOfYear } = FORMATS[zone];
   const isOtherOffset = zone === "local" && new Date(at).getTimezoneOffset() !== new Date().getTimezoneOffset();
   const clock = isOtherOffset ? `${time.format(at)} ${zoneName(zone, at)}` : time.format(at);
   const today = nowMs === null ? null : dayOfYear.format(nowMs);
   const itsDay = dayOfYear.format(at);
   if (itsDay === today) return clock;
   const isThisYear = today === null || today.slice(-4) === itsDay.slice(-4);
-  return `${isThisYear ? day.format(at) : itsDay} ${clock}`;
+  return `${weekday.format(at)} ${isThisYear ? day.format(at) : itsDay} ${clock}`;
 }
 
 /** The start and the end of a range. Over midnight, both have their date. Parameters as for `formatMoment`. */

@@ -313,6 +313,7 @@ test("a node that turns out not to be Redis is not quoted, and its alert resolve
   await expect
     .poll(listMessages, wait)
     .toMatchObject([{ event: "began" }, { event: "ended", text: expect.stringContaining("was removed") }]);
+  for (const { link } of listMessages()) expect(link).toContain("cluster=alerting");
 });
 
 test("the audit log has a connection's addresses only for those who may use it", async () => {

@@ -47,9 +47,9 @@ describeStores("the store", (newPlace) => {
 
     const range = { from: NOW, to: NOW + 10_000, tz: "UTC" };
     const read = async (filter = {}) => historySchema.parse(await readHistory(store, { ...range, ...filter }, NOW));
-    const { events, summaryItems } = await read();
+    const { events, summary } = await read();
     expect(events.filter(isServerEvent)).toMatchObject([{ ...loss, nodes: ["a", "b"] }, latest[1], latest[0]]);
-    expect(summaryItems?.[0]).toBe("Flush on nodes a, b at 08:00: 1 lock lost (payroll).");
+    expect(summary).toContain("Flush on nodes a, b at 08:00: 1 lock lost (payroll).");
     for (const filter of [{ q: "flush payroll" }, { resource: "payroll" }])
       expect((await read(filter)).events).toMatchObject([loss]);
     expect((await readHistory(store, { ...range, q: "payroll" }, NOW, () => false)).events).toEqual([]);

@@ -35,7 +35,17 @@ test.afterEach(async () => {
 });
 
 const verdictOf = (page: Page) => page.getByRole("region", { name: "Result" });
-const recordOf = (page: Page) => page.getByRole("region", { name: "Event log" });
+/** The log is folded. */
+const recordOf = (page: Page) => page.getByRole("region", { name: "Event log", includeHidden: true });
+
+async function exportRun(page: Page, format: string): Promise<string> {
+  await page.getByRole("button", { name: "Export", exact: true }).click();
+  const [file] = await Promise.all([
+    page.waitForEvent("download"),
+    page.getByRole("menuitem", { name: format }).click(),
+  ]);
+  return readFile(await file.path(), "utf8");
+}
 
 async function expectMet(page: Page) {
   await expect(verdictOf(page).getByText("As expected")).toBeVisible({ timeout: VERDICT_WITHIN_MS });
@@ -108,17 +118,9 @@ test("foreseen, replayed, presented and saved, without a violation of axe", asyn
   await expect(recordOf(page)).not.toContainText("Bob acquired");
   await expect(page.getByRole("list", { name: "Clients" })).toContainText("Holds the lock");
 
-  const [record] = await Promise.all([
-    page.waitForEvent("download"),
-    page.getByRole("button", { name: "Export JSON" }).click(),
-  ]);
-  const { run } = JSON.parse(await readFile(await record.path(), "utf8"));
+  const { run } = JSON.parse(await exportRun(page, "JSON"));
   expect(run).toMatchObject({ scenario: "single-instance", seed: 3, state: "met" });
-  const [picture] = await Promise.all([
-    page.waitForEvent("download"),
-    page.getByRole("button", { name: "Export SVG" }).click(),
-  ]);
-  expect(await readFile(await picture.path(), "utf8")).toContain("two holders");
+  expect(await exportRun(page, "SVG")).toContain("two holders");
 
   await page.getByRole("link", { name: "Present", exact: true }).click();
   await expect(page.getByText(/^Step 1 of/)).toBeVisible();
@@ -176,6 +178,7 @@ test("an earlier run is opened from the list, and by its address from another pa
   await play(12);
   await openPage(page, `${running.url}/lab?scenario=five-masters`);
   await expect(page.getByRole("heading", { name: /seed 12/ })).toBeVisible();
+  await page.getByText(/^Recent runs/).click();
   await page.locator(`a[href*="run=${earlier}"]`).click();
   await expect(page.getByRole("heading", { name: /seed 11/ })).toBeVisible();
   await expectMet(page);

@@ -137,9 +137,8 @@ test("the page History has every event of a night at its time, also those before
     const found = rows.filter(({ text, at }) => row.test(text) && at >= from && at <= to);
     expect(found, `${row} between ${from} and ${to} in ${JSON.stringify(rows)}`).toHaveLength(1);
   }
-  const summary = page.getByRole("region", { name: "Summary" });
-  await expect(summary).toContainText("no quorum");
-  await summary.getByRole("button", { name: /^Show \d+ more/ }).click();
-  await expect(summary).toContainText("One possible overlap: job0:hangs");
-  await expect(summary).toContainText(`${ROUNDS} locks force-expired by`);
+  const { summary } = await running.get<{ summary: string }>("/api/v1/history");
+  expect(summary).toMatch(/no quorum/i);
+  expect(summary).toContain("One possible overlap: job0:hangs");
+  expect(summary).toContain(`${ROUNDS} locks force-expired by`);
 });

@@ -117,6 +117,7 @@ test("without a quorum, the counts are those from before the outage", async ({ p
   await expect(issue).toContainText(`Restore at least 1 node. ${RESTART_WARNING}`);
   await expect(issue.getByRole("listitem")).toHaveText([new RegExp(`^${nameNodes(down)} down for .*refused$`)]);
   await expect(issue.getByRole("link", { name: "View locks" })).toBeVisible();
+  expect((await readText(page)).match(/\S*\p{L}\S*/gu)?.length).toBeLessThanOrEqual(85);
   await page.getByRole("button", { name: "Notices and incidents" }).click();
   await expect(region(page, "Incidents")).toContainText(/Ongoing|in progress/);
 
@@ -135,7 +136,9 @@ test("after the recovery, the locks are held again and History has one outage", 
   await expectOverview(page, 5, "held", "Held now");
   await expectLockPage(page, []);
 
-  await openPage(page, `${running.url}/history`);
+  await openPage(page, `${running.url}/history#50%`);
+  await expect(page.getByRole("list", { name: "Events" }).getByRole("listitem").first()).toBeInViewport({ ratio: 1 });
+  await expect(page.getByRole("main")).toHaveCSS("font-variant-ligatures", "none");
   const timeline = region(page, "Timeline");
   await expect(timeline.getByText("1 incident", { exact: true })).toBeVisible();
   await expect(page.getByText("2 of 5 nodes available: no quorum")).toHaveCount(1);

@@ -1,4 +1,4 @@
-import { expect, onTestFinished, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { list } from "@/lib/cli/commands/list";
 import { sessionOf } from "@/lib/cli/sessions/direct-session";
 import type { Runtime } from "@/lib/server";
@@ -40,4 +40,24 @@ test("list gives no time of availability for a holder that keeps renewing", asyn
     { ...session, call, readCluster: async () => clusterOf() },
   );
   expect(lines.map((line) => line.trim().split(/ {2,}/)[5])).toEqual(["AVAILABLE IN", "Keeps renewing", "9.3s"]);
+});
+
+test.each([
+  [[], {}, "is:like_data"],
+  [[], { exclude: "test" }, "is:like_data test"],
+  [[], { all: true }, undefined],
+  [[], { json: true }, undefined],
+  [["sess"], {}, undefined],
+])("list %j %j leaves out %s, and says so", async (words, values, exclude) => {
+  const session = sessionOf(contextOver(fakeMasters(3)) as Runtime, null);
+  onTestFinished(() => session.direct.cluster.inventory.stop());
+  await session.direct.cluster.inventory.start();
+  const page = { locks: [lockView("held", [["8f3a91c2", 9300]])], total: 1, nextCursor: null, scan: scanOf(5) };
+  const call = vi.fn().mockResolvedValue({ ...page, likeData: 130 });
+  const note = vi.fn();
+  const output = { isTerminal: false, print: () => undefined, answer: () => undefined, note };
+  const given = { words, values, rest: [], output, signal: new AbortController().signal };
+  expect(await list.run(given, { ...session, call, readCluster: async () => clusterOf() })).toBe(0);
+  expect(call.mock.calls.find(([name]) => name === "GET /locks")?.[1].query.exclude).toBe(exclude);
+  expect(/Not listed: 130 keys.*--all/.test(note.mock.calls.join())).toBe(exclude !== undefined);
 });

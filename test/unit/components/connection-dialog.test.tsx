@@ -119,15 +119,31 @@ it("says that a refused login used the password in the URL", { timeout: 20_000 }
   await screen.findByText(/The password in the URL was used/);
 });
 
-it.each([
-  [[], false],
-  [[{ id: "my-redis" }], true],
-])("opens More options only if the name is taken: %j", async (connections, isOpen) => {
-  stubApi({ "GET /connections": () => [{ connections }] });
+it("suggests a name that no other connection has", async () => {
+  stubApi({ "GET /connections": () => [{ connections: [{ id: "my-redis" }, { id: "my-redis-2" }] }] });
   show(<div />);
   act(() => openConnectionDialog());
-  const name = await screen.findByLabelText("Name");
-  await waitFor(() => expect(name.closest("details")?.open).toBe(isOpen));
+  const name = await screen.findByDisplayValue("my-redis-3");
+  expect(name.closest("details")?.open).toBe(false);
+  await userEvent.type(name, "{Backspace}2");
+  screen.getByText("Another connection has this name.");
+});
+
+it("keeps the saved password and key if their fields are erased again", { timeout: 20_000 }, async () => {
+  const connection = { id: "own", nodes: "rediss://a", hasPassword: true, tlsCert: "PEM", settings: [] };
+  const requests = stubApi({
+    "GET /connections": () => [{ connections: [connection] }],
+    "POST /connections": () => [{ connection, findings: [], outcome: "passed" }],
+  });
+  show(<div />);
+  act(() => openConnectionDialog("own"));
+  for (const label of ["Password", "Client key"])
+    await userEvent.type(await screen.findByLabelText(label), "x{Backspace}");
+  await userEvent.click(screen.getByText("Test"));
+  const body = requests.find(({ method }) => method === "POST")?.body;
+  expect(body).toMatchObject({ id: "own" });
+  expect(body).not.toHaveProperty("password");
+  expect(body).not.toHaveProperty("tlsKey");
 });
 
 it("states the cost of MONITOR once Identify holders is checked", async () => {

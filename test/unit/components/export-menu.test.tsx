@@ -1,7 +1,7 @@
 import { screen, waitFor } from "@testing-library/react";
 import userEvent from "@testing-library/user-event";
 import { afterEach, describe, expect, it, vi } from "vitest";
-import { ExportMenu } from "@/components/locks/list/export-menu";
+import { LocksExport } from "@/components/locks/list/export-menu";
 import type { LockList, LockState } from "@/lib/contract";
 import { clearBrowser, show } from "../../support/browser/browser-rig";
 import { HELD_SPECS, lockList, lockView } from "../../support/fakes/view-fixtures";
@@ -32,7 +32,7 @@ function stub(answer: (url: URL) => LockList) {
 }
 
 async function save(format: "CSV" | "JSON", q = "", total = 3) {
-  show(<ExportMenu filter={{ q, preset: "all", sort: "resource" }} total={total} />);
+  show(<LocksExport filter={{ q, preset: "all", sort: "resource" }} total={total} />);
   await userEvent.click(screen.getByRole("button", { name: "Export" }));
   await userEvent.click(await screen.findByRole("menuitem", { name: new RegExp(format) }));
 }
@@ -71,7 +71,7 @@ describe("exporting the list", () => {
 
   it("has nothing to save where nothing fits", async () => {
     stub(() => lockList([]));
-    show(<ExportMenu filter={{ q: "", preset: "all", sort: "verdict" }} total={0} />);
+    show(<LocksExport filter={{ q: "", preset: "all", sort: "verdict" }} total={0} />);
     await userEvent.click(screen.getByRole("button", { name: "Export (nothing to export)" }));
     expect(screen.queryByRole("menuitem")).toBeNull();
   });

@@ -1,6 +1,6 @@
 import { fireEvent, screen, waitFor, within } from "@testing-library/react";
 import userEvent from "@testing-library/user-event";
-import { afterEach, describe, expect, it, vi } from "vitest";
+import { afterEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import { HistorySection } from "@/components/history/history-section";
 import type { AuditEntry, History, HistoryEvent } from "@/lib/contract";
 import { formatInput } from "@/lib/web";
@@ -104,6 +104,45 @@ describe("the history page", () => {
     await waitFor(() => expect(outage.closest("li")?.textContent).toContain("Node ano reply"));
   });
 
+  it("offers to extend the range to an older action that the search finds", async () => {
+    const requests = open([], {}, "?q=orders:42&from=2027-01-20T00:00:00Z&to=2027-01-21T00:00:00Z");
+    const time = (await screen.findByText(/Older actions match/)).querySelector("time");
+    expect(time?.dateTime).toBe(new Date(FREED.at).toISOString());
+    expect(Object.fromEntries(requests.findLast(({ query }) => query.get("limit") === "1")?.query ?? [])).toMatchObject(
+      {
+        q: "orders:42",
+        to: String(Date.parse("2027-01-20T00:00:00Z") - 1),
+      },
+    );
+    await userEvent.click(screen.getByRole("button", { name: "Extend the range" }));
+    await waitFor(() => expect(Number(lastQuery(requests)?.get("from"))).toBeLessThan(FREED.at));
+    expect(screen.queryByText(/Older actions match/)).toBeNull();
+  });
+
+  it("has no row for a gap of under a second, and no second telling of the events", async () => {
+    open([999, 1000].map((lengthMs) => ({ kind: "gap", at: AT - 9 * lengthMs, until: AT - 8 * lengthMs })));
+    await screen.findByText("Not observed");
+    expect(rows().map((row) => row.textContent)).toEqual([expect.stringMatching(/observed1s$/)]);
+    expect(screen.queryByText("One hour without a quorum.")).toBeNull();
+  });
+
+  it("says what is missing from the events", async () => {
+    const history = { from: 0, to: AT, stepMs: 10_000, summary: "", locks: [], events: [], quorum: [], nodes: [] };
+    open([], { "GET /history": () => [{ ...history, omissions: [{ cause: "deleted", text: "Deleted." }] }] });
+    await screen.findByText("Deleted.");
+  });
+
+  it.each([
+    ["#50%", false],
+    [`#incident-${incidentOf().id}`, true],
+  ])("opens an incident only if the fragment names it: %s", async (fragment, isOpen) => {
+    window.location.hash = fragment;
+    onTestFinished(() => void window.history.replaceState(null, "", window.location.pathname));
+    open([{ at: AT, kind: "double_holder", incident: incidentOf() }]);
+    const word = await screen.findByText(/overlap/, { selector: "summary *" });
+    await waitFor(() => expect(word.closest("details")?.open).toBe(isOpen));
+  });
+
   it("explains the colors of the quorum that are drawn", async () => {
     open([]);
     await screen.findByText("all nodes available");
@@ -128,7 +167,7 @@ describe("the history page", () => {
 
   it("opens where the data starts, and shows another range as soon as it is chosen", async () => {
     const requests = open([]);
-    await screen.findByText("One hour without a quorum.");
+    await screen.findByText("No events");
     expect(lastQuery(requests)?.get("from")).toBe(String(DATA_FROM));
     await chooseRange("Last hour");
     const lengths = () =>
@@ -226,7 +265,8 @@ describe("the history page", () => {
       return "blob:saved";
     });
     vi.spyOn(HTMLAnchorElement.prototype, "click").mockImplementation(() => undefined);
-    await userEvent.click(await screen.findByRole("button", { name: "CSV" }));
+    await userEvent.click(await screen.findByRole("button", { name: "Export" }));
+    await userEvent.click(await screen.findByRole("menuitem", { name: /CSV/ }));
     await waitFor(() => expect(saved).toHaveLength(1));
     const bytes = new Uint8Array((await saved[0]?.arrayBuffer()) ?? []);
     expect([...bytes.slice(0, 3)]).toEqual([0xef, 0xbb, 0xbf]);

@@ -24,6 +24,24 @@ describe("the lab", () => {
     expect(screen.getByRole("status").textContent).toContain("two holders");
   });
 
+  it("has the verdict above a finished run, with the log folded and the exports in one menu", async () => {
+    await openLab();
+    const verdict = await screen.findByRole("region", { name: "Result" });
+    expect(verdict.compareDocumentPosition(screen.getByRole("figure"))).toBe(Node.DOCUMENT_POSITION_FOLLOWING);
+    expect(document.querySelector("details[open]")).toBeNull();
+    await userEvent.click(screen.getByRole("button", { name: "Export" }));
+    expect(screen.getAllByRole("menuitem").map((item) => item.firstChild?.textContent)).toEqual(["JSON", "SVG"]);
+  });
+
+  it("has no card for a client that is idle at the end", async () => {
+    const idle: LabEvent = { atMs: 0, kind: "client", client: "C", pid: 7, text: "bystander" };
+    await openLab({ run: { ...RUN, events: [idle, ...RUN.events] } });
+    const cards = within(await screen.findByRole("list", { name: "Clients" }));
+    expect(cards.queryByRole("listitem", { name: "Carol" })).toBeNull();
+    fireEvent.change(screen.getByRole("slider"), { target: { value: 300 } });
+    await cards.findByRole("listitem", { name: "Carol" });
+  });
+
   it("says in the record all that the picture shows", async () => {
     await openLab();
     const log = await screen.findByRole("region", { name: "Event log" });

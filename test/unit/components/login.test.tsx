@@ -34,3 +34,9 @@ it("asks for the token at once where the settings have only tokens", async () =>
   expect(await screen.findByLabelText("Token")).toBeTruthy();
   expect(screen.queryByLabelText("Password")).toBeNull();
 });
+
+it("the login page starts in the field Name", async () => {
+  stubApi({});
+  show(<LoginWays next="/" onLoggedIn={() => undefined} />);
+  expect(document.activeElement).toBe(await screen.findByLabelText("Name"));
+});

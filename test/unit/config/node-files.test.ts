@@ -25,6 +25,15 @@ test("the files of the settings are for every master with TLS that names none it
 const [empty, odd] = [join(ca.cert, "../empty.pem"), join(ca.cert, "../a b&c#d+%.pem")];
 writeFileSync(empty, "");
 
+test.each(["REDLOCK_TLS_CA", "REDLOCK_TOKENS", "REDLOCK_NODES_FILE"])(
+  "the error of a relative %s has the full path",
+  (name) => {
+    const nodes = name === "REDLOCK_NODES_FILE" ? {} : { REDLOCK_NODES: "rediss://a" };
+    const { errors } = readEnvironment({ ...nodes, [name]: "./missing.json" });
+    expect(errors).toEqual([expect.stringContaining(join(process.cwd(), "missing.json"))]);
+  },
+);
+
 test("a file may have any name", () => {
   const { errors } = readEnvironment({ REDLOCK_NODES: "rediss://a", REDLOCK_TLS_CA: odd });
   expect(errors).toEqual([`Node credential files: ${odd} cannot be read (ENOENT: no such file; check the path).`]);

@@ -111,7 +111,7 @@ describe("`.env`", () => {
     write("PORT=4001", "other");
     expect(read({ REDLOCK_ENV_FILE: "other" }).config.port).toBe(4001);
     expect(read({ REDLOCK_ENV_FILE: "missing" }).errors).toEqual([
-      "missing cannot be read (ENOENT: no such file; check the path).",
+      expect.stringMatching(/^\/.*\/missing cannot be read \(ENOENT: no such file; check the path\)\.$/),
     ]);
   });
 

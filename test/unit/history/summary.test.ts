@@ -185,3 +185,37 @@ test("a node that was started without its data is told apart from one that kept 
   expect(events.map((event) => event.kind === "action" && event.subject)).toEqual(["b (empty start)", undefined]);
   await record.close();
 });
+
+test("a bulk action is shown under the lock that was searched for", async () => {
+  const store = await Store.open(filePlace(), OWNER);
+  const record = await DatabaseAuditLog.open(store, "");
+  const details = { resources: ["import:1", "import:20", "import:10", "import:2"] };
+  await record.append({ ...entry("bulk"), at: NOW, action: "lock.force_expired", target: "import:1", details });
+  const findShown = async (filter: object): Promise<unknown[]> => {
+    const { events } = await readHistory(store, { from: NOW, to: NOW + 1, tz: "UTC", kind: "action", ...filter }, NOW);
+    return events.map((event) => event.kind === "action" && (event.subject ?? event.target));
+  };
+  expect(await findShown({ q: "force-expire IMPORT:2" })).toEqual(["import:2"]);
+  expect(await findShown({ resource: "import:10" })).toEqual(["import:10"]);
+  for (const filter of [{}, { q: "import:1" }, { resource: "import:1" }])
+    expect(await findShown(filter)).toEqual(["import:1"]);
+  await record.close();
+});
+
+test("a history says when it has only the newest events of a kind that was asked for", async () => {
+  const store = await Store.open(filePlace(), OWNER);
+  const rows = Array.from({ length: 500 }, (_, index) => {
+    const time = { at: NOW + index * 60_000, until: NOW + index * 60_000 };
+    const event = { ...time, id: `${index}`, kind: "flush", nodes: ["a"], lost: 0, holds: [] };
+    return { ...OWNER, ...time, id: event.id, kind: "flush" as const, revision: 1, event: JSON.stringify(event) };
+  });
+  await store.database.insertInto("server_events").values(rows).execute();
+  const findCauses = async (filter: object): Promise<unknown> => {
+    const { omissions } = await readHistory(store, { from: NOW, to: NOW + 500 * 60_000, tz: "UTC", ...filter }, NOW);
+    return omissions?.map(({ cause }) => cause);
+  };
+  for (const filter of [{}, { kind: "flush" }]) expect(await findCauses(filter)).toEqual(["limit"]);
+  for (const filter of [{ kind: "outage" }, { actor: "ann" }, { to: NOW + 60_000 }])
+    expect(await findCauses(filter)).toBeUndefined();
+  await store.close();
+});

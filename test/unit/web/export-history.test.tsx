@@ -36,9 +36,13 @@ async function exported(): Promise<string> {
       ...{ target: text, actor: text, reason: text, outcome: "expired", details: { resources: [text] } },
     }),
   );
-  const history: History = { ...RANGE, stepMs: 1, summary: "", quorum: [], nodes: [], locks: [], events: [] };
+  return (await exportOf(entries)).text;
+}
+
+function exportOf(entries: readonly AuditEntry[], more: Partial<History> = {}) {
+  const history: History = { ...RANGE, stepMs: 1, summary: "", quorum: [], nodes: [], locks: [], events: [], ...more };
   stubApi({ "GET /history": () => [history], "GET /audit": () => [{ entries, nextCursor: null }] });
-  return (await exportHistory(RANGE, NO_FILTER, "csv")).text;
+  return exportHistory(RANGE, NO_FILTER, "csv");
 }
 
 /** The cells as RFC 4180 has them. */
@@ -70,3 +74,26 @@ it.each([",", ";", "\t"])(
     expect(cells.filter((cell) => /^[\s"]*[=+\-@]/.test(cell))).toEqual([]);
   },
 );
+
+it("a bulk action has a row for each lock, with that lock's outcome", async () => {
+  const items = [
+    { resource: "import:1", outcome: "expired" },
+    { resource: "import:2", outcome: "refused_connected" },
+  ];
+  const { text } = await exportOf([
+    {
+      ...{ id: "1", correlationId: "1", at: AT, phase: "outcome", action: "lock.force_expired", target: "import:1" },
+      ...{ actor: "ann", reason: null, outcome: "partial", details: { resources: ["import:1", "import:2"], items } },
+    },
+  ]);
+  const rows = cellsIn(text.slice(1)).slice(1);
+  expect(rows.map((row) => ({ resource: row[3], outcome: row[6] }))).toEqual(items);
+  expect(rows.map((row) => JSON.parse(row[8] ?? ""))).toEqual(items);
+});
+
+it.each([
+  ["limit", /Z-partial\.csv$/],
+  ["deleted", /Z\.csv$/],
+] as const)("the file's name says whether it lacks stored events: %s", async (cause, name) => {
+  expect((await exportOf([], { omissions: [{ cause, text: "" }] })).name).toMatch(name);
+});

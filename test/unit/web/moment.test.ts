@@ -12,17 +12,17 @@ describe("an absolute time", () => {
   });
 
   it("says the day when it was not today, and when today is not known", () => {
-    expect(formatMoment(AT, "utc", AT + DAY_MS)).toBe("1 Dec 14:03:22");
-    expect(formatMoment(AT, "utc", null)).toBe("1 Dec 14:03:22");
+    expect(formatMoment(AT, "utc", AT + DAY_MS)).toBe("Tue 1 Dec 14:03:22");
+    expect(formatMoment(AT, "utc", null)).toBe("Tue 1 Dec 14:03:22");
   });
 
   it("says the day a minute after midnight of its own zone, not of another", () => {
     const beforeMidnight = Date.UTC(2026, 11, 1, 23, 59, 50);
-    expect(formatMoment(beforeMidnight, "utc", beforeMidnight + 20_000)).toBe("1 Dec 23:59:50");
+    expect(formatMoment(beforeMidnight, "utc", beforeMidnight + 20_000)).toBe("Tue 1 Dec 23:59:50");
   });
 
   it("says the year when it was another", () => {
-    expect(formatMoment(AT, "utc", AT + 60 * DAY_MS)).toBe("1 Dec 2026 14:03:22");
+    expect(formatMoment(AT, "utc", AT + 60 * DAY_MS)).toBe("Tue 1 Dec 2026 14:03:22");
   });
 
   it("has every digit on hover", () => {
@@ -33,13 +33,13 @@ describe("an absolute time", () => {
 describe("a range", () => {
   it.each([0, 1, 2])("over midnight has both dates, %i days after its start", (days) => {
     expect(formatRange(AT, AT + DAY_MS - 180_000, "utc", AT + days * DAY_MS)).toEqual([
-      "1 Dec 14:03:22",
-      "2 Dec 14:00:22",
+      "Tue 1 Dec 14:03:22",
+      "Wed 2 Dec 14:00:22",
     ]);
   });
 
   it("within a day has its date once, unless that is today", () => {
-    expect(formatRange(AT, AT + 1000, "utc", AT + DAY_MS)).toEqual(["1 Dec 14:03:22", "14:03:23"]);
+    expect(formatRange(AT, AT + 1000, "utc", AT + DAY_MS)).toEqual(["Tue 1 Dec 14:03:22", "14:03:23"]);
     expect(formatRange(AT, AT + 1000, "utc", AT)).toEqual(["14:03:22", "14:03:23"]);
   });
 });

@@ -65,17 +65,6 @@ const OUTCOMES: ReadonlyMap<string, string> = new Map([
   ["unknown", ": outcome unknown"],
 ]);
 
-/** Choices of the filter, by what it is in the URL and in the API. */
-export const ACTION_CHOICES: Readonly<Record<string, string>> = {
-  lock: "Lock actions",
-  "node,cluster": "Node actions",
-  rule: "Rule actions",
-  alerts: "Alert actions",
-  demonstration: "Demonstration actions",
-  lab: "Lab actions",
-  ...Object.fromEntries(Object.entries(ACTIONS).map(([action, { label }]) => [action, label])),
-};
-
 /** "Force-expired", "Acquire failed: no quorum". Unknown actions and outcomes are shown by their names. */
 export function describeAction({
   action,

@@ -3,7 +3,7 @@
 import { countOf } from "../../helpers/words";
 
 export const BEFORE_EMPTY_START =
-  "If a node has lost its keys, wait for the longest TTL before you start it. Otherwise it may grant a held lock to a second client. Running engine clients reclaim their locks instead.";
+  "If a node has lost its keys, wait for the longest TTL before you start it. Otherwise it may grant held locks. Engine clients reclaim theirs.";
 
 export const ASK_BEFORE_RESTART = "The command can-restart NODE says when the next node can be restarted.";
 

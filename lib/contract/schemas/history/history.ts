@@ -65,7 +65,10 @@ const eventSchema = z
       subject: z
         .string()
         .optional()
-        .describe("What a silence, rule or node start applies to, where `target` alone does not say."),
+        .describe(
+          "What a silence, rule or node start applies to, where `target` alone does not say. " +
+            "For an action on several resources, the one that the filter matches, unless that is `target`.",
+        ),
       resources: count.optional().describe("Number of resources, where there are several."),
       oldKeysOnly: z.literal(true).optional().describe("The action finished an earlier force-expire."),
       emergency: z.literal(true).optional().describe("The action was `force-expire --emergency`."),
@@ -169,7 +172,15 @@ export const historySchema = z
       .describe("Peak number of confirmed locks in each step, by verdict. A missing step was not measured."),
     events: z.array(eventSchema).describe("Events in the range, newest first."),
     summary: z.string().describe("What happened, as sentences for a ticket."),
-    summaryItems: z.array(z.string()).optional().describe("The sentences of `summary` one by one, without the range."),
+    omissions: z
+      .array(
+        z.strictObject({
+          cause: z.enum(["deleted", "limit"]).describe("With `limit`, a shorter range has the missing events."),
+          text: z.string().describe("What is missing, as a sentence."),
+        }),
+      )
+      .optional()
+      .describe("Why `events` may be incomplete; absent if nothing is missing but actions that are counted as `more`."),
   })
   .meta({ title: "History" });
 
