@@ -22,7 +22,7 @@ import { VotesAndValidity } from "./votes-and-validity";
 
 /** The columns have fixed widths, so that no figure moves another. Narrow screens get several lines. */
 export const ROW =
-  "grid grid-cols-[minmax(0,1fr)_auto_auto] items-center gap-x-3 px-4 md:grid-cols-[minmax(0,1fr)_10rem_9.5rem_5rem] lg:grid-cols-[minmax(0,1fr)_10rem_9.5rem_5rem_19.5rem] xl:grid-cols-[minmax(0,1fr)_10rem_11rem_6rem_24rem]";
+  "grid grid-cols-[minmax(0,1fr)_auto_auto] items-center gap-x-3 px-4 md:grid-cols-[minmax(0,1fr)_10rem_9.5rem_5rem] lg:grid-cols-[minmax(0,1fr)_11.5rem_9.5rem_5rem_19.5rem] xl:grid-cols-[minmax(0,1fr)_12rem_11rem_6rem_24rem]";
 
 /** Narrow screens have no column heads to explain a dash. */
 const NO_FIGURE = <span className="text-mute max-lg:hidden">–</span>;

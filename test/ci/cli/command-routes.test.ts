@@ -1,6 +1,9 @@
 // Commands that behave alike, whether they connect directly or ask a console.
 
 import { randomBytes } from "node:crypto";
+import { mkdtempDisposableSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { fingerprintOf } from "@/lib/engine/redis";
 import { makeRoutedCommandLine, type Route, type RoutedCommandLine } from "../../support/console/command-routes";
@@ -176,6 +179,20 @@ describe.each(cases<Route>(["directly", "through nginx with a base path"], ["thr
       expect((await run(["rules"])).out).toContain(commands.actor);
       expect(await run(["rules", "remove", "report:*"])).toMatchObject({ code: 0, out: "" });
       expect(await run(["rules", "remove", "report:*"])).toMatchObject({ code: 1 });
+    });
+
+    test("rules apply restores the rules that rules list printed", async () => {
+      using folder = mkdtempDisposableSync(join(tmpdir(), "rules-"));
+      const file = join(folder.path, "rules.json");
+      await run(["rules", "add", "kept:*", "--expected-hold", "10m", "--yes"]);
+      writeFileSync(file, (await run(["rules", "list", "--json"])).out);
+      await run(["rules", "add", "extra:*", "--yes"]);
+      await run(["rules", "add", "kept:*", "--yes"]);
+      expect(await run(["rules", "apply", file, "--yes"])).toMatchObject({
+        code: 0,
+        err: expect.stringContaining("1 rule saved, 1 removed."),
+      });
+      expect(await run(["rules", "apply", file])).toMatchObject({ code: 0, out: "" });
     });
   },
 );

@@ -55,7 +55,7 @@ test.each([
 
 test("hashes without a TTL count towards the limit for possible locks", async () => {
   await fill([server], 40_000, "digest", false);
-  const { code, err } = await commands.run(["list", "--limit", "1"], { REDLOCK_NODES: server.url });
+  const { code, err } = await commands.run(["list", "--all", "--limit", "1"], { REDLOCK_NODES: server.url });
   expect(countProgressLines(err)).toBeLessThan(PROGRESS_LINES_MAX);
   expect([code, err]).toEqual([3, expect.stringMatching(/^1 of 25000 locks.*more than 25000 keys are possible/ims)]);
 });
