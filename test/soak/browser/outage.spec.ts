@@ -117,7 +117,8 @@ test("without a quorum, the counts are those from before the outage", async ({ p
   await expect(issue).toContainText(`Restore at least 1 node. ${RESTART_WARNING}`);
   await expect(issue.getByRole("listitem")).toHaveText([new RegExp(`^${nameNodes(down)} down for .*refused$`)]);
   await expect(issue.getByRole("link", { name: "View locks" })).toBeVisible();
-  expect((await readText(page)).match(/\S*\p{L}\S*/gu)?.length).toBeLessThanOrEqual(85);
+  // Figures such as "52s" are no words.
+  expect((await readText(page)).match(/(?<!\S)\p{L}/gu)?.length).toBeLessThanOrEqual(85);
   await page.getByRole("button", { name: "Notices and incidents" }).click();
   await expect(region(page, "Incidents")).toContainText(/Ongoing|in progress/);
 

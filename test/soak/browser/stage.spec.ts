@@ -73,6 +73,7 @@ test("the wallboard shows the state and what is missing", async () => {
   await page.goto(`${running.url}/stage?wall=1`);
   await expect(headline()).toHaveText("At risk");
   await expect(page.getByRole("list")).toContainText(/2 nodes (are )?down/);
+  await expect(page.locator("span[data-off]").first()).toHaveCSS("text-decoration-line", "none");
   await expect(page.getByRole("img", { name: /^Last 24 hours/ })).toBeVisible();
   await expectNoViolationsInBothThemes(page);
   await page.keyboard.press("Escape");

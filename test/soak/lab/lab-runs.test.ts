@@ -85,6 +85,7 @@ test("a crowd is only for a scenario that has one, and is played as it was asked
   const { events } = run;
   expect(troublesOf(run)).toEqual([]);
   expect(events.find(({ kind }) => kind === "contest")).toMatchObject({ crowd });
+  expect(events.findLast((event) => event.kind === "told")?.text).toMatch(/^3 clients, no jitter, sequential: /);
   const wins = events.flatMap((event) => (event.kind === "granted" ? [event.votes] : []));
   expect(wins.length).toBeGreaterThan(0);
   for (const votes of wins) expect(votes.filter(({ kind }) => kind === "granted").length).toBeGreaterThanOrEqual(2);
