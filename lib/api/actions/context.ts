@@ -134,7 +134,7 @@ export interface ClusterServices {
   readonly storedRules: StoredRules;
   /** Only keys that match one of these are listed. */
   readonly patternsRead: readonly string[];
-  readonly alerts: Pick<Alerts, "list" | "counts" | "addSilence" | "removeSilence" | "test">;
+  readonly alerts: Pick<Alerts, "list" | "counts" | "addSilence" | "applySilences" | "removeSilence" | "test">;
   readonly holdings: Holdings;
   /** Null where the masters are not the console's own. */
   readonly embedded: EmbeddedCluster | null;
