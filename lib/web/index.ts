@@ -48,7 +48,7 @@ export { announcementChoice, useIsMuted, useZone, zoneChoice } from "./browser/c
 export { followAlerts, notificationChoice, useNotifications } from "./browser/notifications";
 export { readStored, Store, useStore, writeStored } from "./browser/store";
 export { exportHistory } from "./exports/export-history";
-export { type ExportedFile, type ExportFormat, exportLocks } from "./exports/export-locks";
+export { type ExportedFile, exportLocks } from "./exports/export-locks";
 export { type LabSeen, useLabRun } from "./lab/lab-stream";
 export { commandLabRun, isRunOn, startLabRun, stopLabRun, takeOverLabRun, useKeptRun, useLab } from "./lab/use-lab";
 export { endSilence, sendTest, silenceAlerts, useAlerts } from "./queries/use-alerts";
