@@ -2,6 +2,7 @@
 
 import type { Redis } from "ioredis";
 import type { Lock, RedlockAbortSignal, Settings } from "@/lib/engine/package";
+import { until } from "../until";
 
 export type Library = Pick<typeof import("@/lib/engine/package"), "default" | "ExecutionError" | "ResourceLockedError">;
 
@@ -11,6 +12,8 @@ const SETTINGS: Settings = {
   retryDelay: 20,
   retryJitter: 10,
   automaticExtensionThreshold: 500,
+  // node-redlock ignores it, and waits for a slow node without a limit.
+  nodeTimeoutMs: 5000,
 };
 
 /** @returns what the program sees, which must not depend on the library */
@@ -21,6 +24,7 @@ export async function runNodeRedlockProgram(library: Library, clients: readonly 
     if (error instanceof library.ResourceLockedError) return;
     throw error;
   });
+  await until(() => locksEverywhere(redlock, clients), "every node to be connected");
   const seen = {
     lock: await holdLock(redlock, clients),
     contended: await contend(redlock, library),
@@ -35,6 +39,13 @@ export async function runNodeRedlockProgram(library: Library, clients: readonly 
   };
   await redlock.quit();
   return seen;
+}
+
+async function locksEverywhere(redlock: InstanceType<Library["default"]>, clients: readonly Redis[]) {
+  const lock = await redlock.acquire(["first"], 60_000);
+  const values = await Promise.all(clients.map((client) => client.get("first")));
+  await lock.release();
+  return values.every((value) => value === lock.value);
 }
 
 async function holdLock(redlock: InstanceType<Library["default"]>, clients: readonly Redis[]) {

@@ -81,6 +81,9 @@ export const MAIN_JOB = {
     );
     // A bootstrap is refused while a lock lacks its key on the restarted node.
     await everywhere(stage.servers, async (client) => client.del("none", ...(await client.keys("orders:*"))));
+    // Until the console has read the restarted node, a deleted lock may be one that its holder is about to reclaim.
+    const { inventory } = stage.console.cluster;
+    await until(async () => (await inventory.listUnprotected()).length === 0, "the deleted locks to end");
     await bootstrap(stage);
   },
 } satisfies Readonly<Record<string, Step>>;
