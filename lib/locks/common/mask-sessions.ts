@@ -14,7 +14,7 @@ import {
 import { isScrambled } from "@/lib/masters/layouts";
 
 /** Spares most text the work. `~` begins an ID in base64url. */
-const MAY_NAME_SESSION = /sess|sid[:%]|_LOCK|~/i;
+const MAY_NAME_SESSION = /sess|sid[:%]|_LOCK|~|\*\S{16}/i;
 /** `sess:`, `userSession` and `PHPSESSID`, but not `assessment`. */
 const SESSION_WORD = /(?:(?<![A-Za-z])|%3A|PHP|php|J)(?:sess|SESS|sid:|SID:)|Sess/;
 /** phpredis appends `_LOCK` to a session's ID, whatever prefix is configured. */
@@ -55,7 +55,7 @@ export function maskSessions<Data>(data: Data, about: readonly unknown[] = [], m
     return hidden;
   };
   const maskNames = (text: string): string =>
-    MAY_NAME_SESSION.test(text) ? text.replace(/\S{20,}/g, (word) => maskWord(word, maySee, hide)) : text;
+    MAY_NAME_SESSION.test(text) ? text.replace(/\S{17,}/g, (word) => maskWord(word, maySee, hide)) : text;
   mapTexts(about, maskNames);
   const masked = mapTexts(data, maskNames);
   if (found.size === 0) return masked;
@@ -75,11 +75,13 @@ function maskName(name: string, maySee: MaySee, hide: Hide): string {
   if (maySee(name)) return name;
   const masked = replaceSessionIds(name, hide);
   const isSession = SESSION_WORD.test(name) || (PHP_SESSION_LOCK.test(name) && !UUID.test(name));
-  if (!isSession) return masked;
-  return masked.replace(RUN, (run) => {
+  // In a pattern, a wildcard may stand for the word that would show a session.
+  const from = isSession ? 0 : masked.indexOf("*");
+  if (from < 0) return masked;
+  return masked.replace(RUN, (run, at: number) => {
     const { start, core } = findCore(run);
     const isRandom = UUID.test(core) || isScrambled(core) || (/[a-z\d]{12}/i.test(core) && !WORDS.test(core));
-    if (core.length < ID_LENGTH_MIN || !isRandom || MASKED.test(run)) return run;
+    if (at < from || core.length < ID_LENGTH_MIN || !isRandom || MASKED.test(run)) return run;
     return run.slice(0, start) + hide(core) + run.slice(start + core.length);
   });
 }

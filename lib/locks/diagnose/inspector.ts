@@ -90,6 +90,17 @@ export interface TalliedReading extends JudgedLock {
 const NO_HOLD_FACTS: ResourceFacts = new Holds().factsOf("");
 const NO_AGE: Partial<ResourceFacts> = { firstSeenAt: null, maybeRetakenAt: undefined, occupiedSince: undefined };
 const NO_RENEWALS: Partial<ResourceFacts> = { renewals: 0, lastRenewedAt: null, rhythm: null, unrenewed: null };
+/** After a failover, a healthy holder may renew on the former primary until that is demoted. */
+const FOLLOWS_FAILOVER_MS = 30_000;
+
+/** Gives a holder time to find the only node's new primary, unless its renewals had stopped before. */
+function allowForFailover(hold: ResourceFacts, states: readonly NodeKeyState[], context: ViewContext): ResourceFacts {
+  const { unrenewed } = hold;
+  const failoverAt = unrenewed && states.length === 1 ? context.findFailoverAt?.(states[0]?.node ?? "") : undefined;
+  if (!unrenewed || failoverAt === undefined || unrenewed.shownAt + unrenewed.limitMs < failoverAt) return hold;
+  const limitMs = Math.max(unrenewed.limitMs, failoverAt + FOLLOWS_FAILOVER_MS - unrenewed.shownAt);
+  return { ...hold, unrenewed: { ...unrenewed, limitMs } };
+}
 
 /**
  * Counts the votes in a reading of one lock, gathers its facts and assesses them. It changes no row or hold.
@@ -239,7 +250,7 @@ export class LockInspector {
     const isPartlyKnown = (hasHoldEnded || isOtherToken) && recorded !== NO_HOLD_FACTS;
     const hold = isPartlyKnown
       ? { ...recorded, ...(hasHoldEnded && NO_AGE), ...(isOtherToken && NO_RENEWALS) }
-      : recorded;
+      : allowForFailover(recorded, states, context);
     const { firstSeenAt } = hold;
     const spreadMs = spreadOf(states, fingerprint, now);
     const ownPeriod = before?.fingerprint === fingerprint ? (unevenBefore ?? null) : null;

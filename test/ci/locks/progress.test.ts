@@ -29,7 +29,7 @@ test("an engine client's checks and progress reach the console without a command
 
   const { call } = await world.startConsole();
   const readFacts = async (id: string) => (await call("GET /locks/{id}", { params: { id } })).diagnosis.facts[0];
-  await expect.poll(() => readFacts(LOCK)).toMatch(/^Last check .+ ago, of 1,200\.$/);
+  await expect.poll(() => readFacts(LOCK)).toMatch(/^Last check .+ ago\. Checks so far: 1,200\.$/);
   await expect.poll(() => readFacts("lock:import")).toMatch(/^Last progress .+ ago: row 1200\.$/);
 });
 

@@ -157,6 +157,8 @@ test("a viewer gets no session ID from labels, notes or reasons", async () => {
     const { notes } = await call("viewer", `${path}/notes`);
     expect(notes[0].text).toMatch(/^Ask hidden-\w{12}, whose cookie is s%3Ahidden-\w{12}\.$/);
   }
+  await call("admin", "alerts/mutes", { until, pattern: `*${PHP_ID}*` });
+  await call("admin", "rules", { pattern: `*${PHP_ID}*`, kind: "locks", expectedHoldMs: 1000 });
   await expectNoLeaks();
 
   waiting.abort();

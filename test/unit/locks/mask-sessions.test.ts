@@ -24,6 +24,8 @@ test.for([
   ["ci_session:%:lock", "0123456789abcdef0123456789abcdef01234567"],
   ["sess:%.lock", "V1StGXR8_Z5jdHi6B-myT7x"],
   ["locks/userSession/%", UUID],
+  ["*%*", PHP],
+  ["pattern:PHP*:%*", PHP],
 ] as const)("%s loses its ID in names, IDs, links and sentences", ([form, secret]) => {
   const name = form.replace("%", secret);
   const masked = maskSessions(name);
@@ -46,6 +48,7 @@ test.for([
   "NightlyReport-Generation-Job_LOCK",
   "PHPREDIS_SESSION:*_LOCK",
   `lock:assessment:${UUID}`,
+  `tenant:${UUID}:*:nightly-report-generation`,
   `ORDER_${UUID}_LOCK`,
   `laravel_database_laravel_cache_:report:${UUID}`,
   "laravel_cache_:framework/schedule-0123456789abcdef0123456789abcdef01234567",

@@ -98,6 +98,44 @@ test("a killed worker's lock with too few holds for a baseline says that no aler
   expect(await readIssues(simulation, inventory)).toMatchObject([{ severity: "warning" }]);
 });
 
+test("a lock whose few renewals have ended announces no alert just before it expires", async () => {
+  const simulation = simulate({ rules: { "lock:job": 330 } });
+  const inventory = await simulation.startConsole();
+  const worker = simulation.worker("hung");
+  simulation.at(1, () => worker.acquire("lock:job", { ttl: 320, renewEvery: 10 }));
+  simulation.at(25, () => worker.pause());
+  await simulation.advanceTo(335);
+  const pendingAlert = { inMs: null, reason: "it expires too soon, unless it is renewed." };
+  expect(await readIssues(simulation, inventory)).toMatchObject([{ severity: "warning", pendingAlert }]);
+});
+
+test("a lost lock says that only a second holder alerts, and nothing once there is one", async () => {
+  const simulation = simulate({});
+  const inventory = await simulation.startConsole();
+  const read = () => simulation.clock.until(inventory.lookup.detail("lock:job"));
+  simulation.at(1, () => simulation.worker("first").acquire("lock:job", { ttl: 600 }));
+  simulation.at(10, () => simulation.restartNodes("a", { isEmpty: true }));
+  await simulation.advanceTo(20);
+  expect((await read()).pendingAlert?.reason).toContain("only another holder");
+  simulation.worker("second").acquire("lock:job", { ttl: 600, renewEvery: 10 });
+  await simulation.advanceTo(60);
+  expect(await read()).toMatchObject({ severity: "warning", pendingAlert: undefined });
+});
+
+test("after a failover, a holder has 30s to renew on the new primary", async () => {
+  const simulation = simulate({});
+  const inventory = await simulation.startConsole();
+  const worker = simulation.worker("slow to follow");
+  simulation.at(1, () => worker.acquire("lock:job", { ttl: 120, renewEvery: 2 }));
+  simulation.at(30, () => worker.pause());
+  // A planned one has no outage.
+  simulation.at(30.5, () => simulation.restartNodes("a", { isFailover: true }, 0));
+  await simulation.advanceTo(55);
+  expect(await readIssues(simulation, inventory)).toEqual([]);
+  await simulation.advanceTo(70);
+  expect(await readIssues(simulation, inventory)).toMatchObject([{ kind: "stuck" }]);
+});
+
 test("a hung job of another library is not taken for progressing after the console restarts", async () => {
   const simulation = simulate({});
   const first = await simulation.startConsole();

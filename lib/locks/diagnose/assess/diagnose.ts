@@ -169,7 +169,7 @@ function describeWork(facts: LockFacts): string[] {
   if (progress !== undefined) return [`${progress}.`, ...(isProgressing(facts) ? ["The work is progressing."] : [])];
   const checks = isHeld(facts) ? facts.holder?.checks : undefined;
   return checks
-    ? [`Last check ${formatAge(facts.now - checks.at)} ago, of ${checks.count.toLocaleString("en-US")}.`]
+    ? [`Last check ${formatAge(facts.now - checks.at)} ago. Checks so far: ${checks.count.toLocaleString("en-US")}.`]
     : [];
 }
 

@@ -2,27 +2,31 @@
 // the lock's facts at later times.
 
 import { ISSUES_OF_ALERT, type PendingAlert } from "@/lib/contract";
-import { assess } from "./assess";
+import { assess, HOLDER_ISSUES } from "./assess";
 import { CLEARS_LATE_MS, CLEARS_SOON_MS } from "./conditions/stuck";
-import { type Assessment, type LockFacts, measureTimeLeft } from "./facts";
-import { findHolderState } from "./holder-state";
+import { type Assessment, isHeld, type LockFacts, measureTimeLeft } from "./facts";
+import { keepsRenewing } from "./holder-state";
 import { isProgressing } from "./progress";
 
 const HORIZON_MS = 366 * 86_400_000;
 const PRECISION_MS = 1000;
 const ALERTING = Object.values(ISSUES_OF_ALERT).flat();
 
-/** Undefined unless the lock has a warning. */
+/** Undefined unless the lock has a warning without an alert. */
 export function findPendingAlert(facts: LockFacts, assessment: Assessment): PendingAlert | undefined {
   if (assessment.issue?.severity !== "warning") return undefined;
   const now = { ...facts, previous: assessment };
   const inMs = findAlertMs(now);
-  return inMs === null ? { inMs, reason: explainSilence(now) } : { inMs };
+  if (inMs !== null) return { inMs };
+  const { kind } = assessment.issue;
+  if (kind !== "lost") return { inMs, reason: explainSilence(now, HOLDER_ISSUES.includes(kind)) };
+  // The overlap with a second holder has its own alert.
+  return isHeld(facts) ? undefined : { inMs, reason: "only another holder of the lost lock causes one." };
 }
 
 /** The time until the lock alerts if nothing changes; null if it never does. */
 function findAlertMs(facts: LockFacts): number | null {
-  const leftMs = isRenewed(facts) || facts.verdict.kind === "free" ? HORIZON_MS : measureTimeLeft(facts);
+  const leftMs = keepsRenewing(facts) || facts.verdict.kind === "free" ? HORIZON_MS : measureTimeLeft(facts);
   // A stuck lock that is about to expire stays a warning, so the last moments before that rule applies are tried too.
   const ends = [CLEARS_LATE_MS, CLEARS_SOON_MS, 0].map((ms) => Math.min(leftMs, HORIZON_MS) - ms - PRECISION_MS);
   let until = ends.find((ms) => ms > 0 && isAlerting(advance(facts, ms)));
@@ -40,18 +44,13 @@ function isAlerting(facts: LockFacts): boolean {
   return issue?.severity === "critical" && !issue.isUnconfirmed && ALERTING.includes(issue.kind);
 }
 
-function isRenewed(facts: LockFacts): boolean {
-  const renewal = findHolderState(facts)?.renewal;
-  return renewal === "renewing" || renewal === "ttl_reset";
-}
-
 /** The facts after some time in which waiters keep waiting, and the holder keeps renewing or reporting if it does now. */
 function advance(facts: LockFacts, ms: number): LockFacts {
   const { hold, verdict, waiting, holder, progress, refusals, vacancy } = facts;
   const add = <Time extends number | null | undefined>(time: Time, byMs = ms): Time =>
     (typeof time === "number" ? time + byMs : time) as Time;
   // What recurs moves along with the time, and what does not grows older.
-  const renewedMs = isRenewed(facts) ? ms : 0;
+  const renewedMs = keepsRenewing(facts) ? ms : 0;
   const unrenewedMs = ms - renewedMs;
   return {
     ...facts,
@@ -79,7 +78,7 @@ function advance(facts: LockFacts, ms: number): LockFacts {
 }
 
 /** Why the lock never alerts, and which rule would change that. Each is tested by changing that one fact. */
-function explainSilence(facts: LockFacts): string {
+function explainSilence(facts: LockFacts, isAboutHolder: boolean): string {
   const alertsWith = (changed: Partial<LockFacts>): boolean => findAlertMs({ ...facts, ...changed }) !== null;
   const { hold, verdict, confirmedBy } = facts;
   const expected = { holdMs: 1, pattern: facts.resource };
@@ -93,7 +92,7 @@ function explainSilence(facts: LockFacts): string {
     return `an earlier holder may have reported its last progress.${remedy}`;
   if (alertsWith({ verdict: { ...verdict, freeFromMs: null } }))
     return `it expires too soon, unless it is renewed.${remedy}`;
-  return isRuleEnough
+  return isRuleEnough && isAboutHolder
     ? `nothing shows that a hold of this length is a fault.${remedy}`
     : "this is only ever a warning.";
 }

@@ -14,6 +14,7 @@ import {
   measureTimeLeft,
   type Rating,
 } from "../facts";
+import { keepsRenewing } from "../holder-state";
 import { findStuckLimitMs, hasBaseline, RECHECK_MS_MIN } from "../limits";
 
 /** Waiting behind one holder is a warning after this time. */
@@ -76,7 +77,7 @@ export function rateStuck(facts: LockFacts, found: DetectedConditions): Rating {
   const patienceMs = isAbandoned && !waiting?.count && !trace?.isBlocking ? CLEARS_LATE_MS : CLEARS_SOON_MS;
   // The other holders of a shared lock keep extending its key.
   const clears =
-    facts.purpose !== "shared" && (isAbandoned || hold.renewals === 0) && measureTimeLeft(facts) <= patienceMs;
+    facts.purpose !== "shared" && (isAbandoned || !keepsRenewing(facts)) && measureTimeLeft(facts) <= patienceMs;
   const wasCritical = hold.wasCritical || (previous?.status === "stuck" && previous.issue?.severity === "critical");
   return { status: "stuck", severity: clears && !wasCritical ? "warning" : "critical" };
 }
