@@ -129,7 +129,10 @@ test("after a failover, a holder has 30s to renew on the new primary", async () 
   simulation.at(1, () => worker.acquire("lock:job", { ttl: 120, renewEvery: 2 }));
   simulation.at(30, () => worker.pause());
   // A planned one has no outage.
-  simulation.at(30.5, () => simulation.restartNodes("a", { isFailover: true }, 0));
+  simulation.at(30.5, () => {
+    (simulation.masters[0] as SimulatedMaster).isUp = false;
+    simulation.startNodes("a", { isFailover: true });
+  });
   await simulation.advanceTo(55);
   expect(await readIssues(simulation, inventory)).toEqual([]);
   await simulation.advanceTo(70);
