@@ -3,7 +3,7 @@
 import type { TraceMark, TraceTimeline } from "@/lib/contract";
 import { quorumOf } from "@/lib/engine/core";
 import type { TraceFacts } from "../find/finding";
-import { nameOwner } from "../find/tests/each-client";
+import { hasFailed, isRefused, nameOwner } from "../find/tests/each-client";
 import type { Join } from "../join/join";
 import type { JoinedHold, JudgedRound } from "../join/outcomes";
 import { findEnd, findUseAfter, isProof } from "../join/overlaps";
@@ -82,8 +82,7 @@ function isUsedAfter(hold: JoinedHold, time: number, { nodes }: Join): boolean {
 }
 
 function findFailure(round: JudgedRound): TraceMark["kind"] | null {
-  const { kind, outcome, commands } = round;
-  if (kind === "release") return listDone(round).length === 0 ? "found_no_key" : null;
-  if (outcome !== "failed" && outcome !== "too_late") return null;
-  return kind === "attempt" && [...commands.values()].some(({ isDone, key }) => !isDone && key) ? "refused" : "failed";
+  if (round.kind === "release") return listDone(round).length === 0 ? "found_no_key" : null;
+  if (!hasFailed(round)) return null;
+  return isRefused(round) ? "refused" : "failed";
 }

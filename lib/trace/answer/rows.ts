@@ -2,7 +2,7 @@
 
 import { countOf, type JoinedRow, type JoinedTrace, joinWithAnd, type TraceCommand } from "@/lib/contract";
 import { distinct, listNames, type TraceFacts } from "../find/finding";
-import { nameOwner } from "../find/tests/each-client";
+import { isRefused, nameOwner } from "../find/tests/each-client";
 import type { Join, JoinedClient } from "../join/join";
 import { formatMs, formatTtl, listDifferentTtls, measureDelays, measureKeptMs } from "../join/measures";
 import { findObstacles } from "../join/obstacles";
@@ -100,8 +100,6 @@ function describeResult(rounds: readonly JudgedRound[], join: Join): string {
 }
 
 function describeFailure(rounds: readonly JudgedRound[], { nodes }: Join): string {
-  const isRefused = ({ kind, commands }: JudgedRound): boolean =>
-    kind === "attempt" && [...commands.values()].some(({ key }) => key);
   if (nodes.length === 1) return rounds.some(isRefused) ? "refused" : "failed";
   return rounds.some(({ outcome }) => outcome === "too_late") ? "no quorum in time" : "no quorum";
 }

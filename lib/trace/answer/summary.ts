@@ -2,7 +2,7 @@
 
 import { capitalize, countOf } from "@/lib/contract";
 import { distinct, type Finding, listNames, nameNodes, type TraceFacts } from "../find/finding";
-import { hasFailed, listRounds, nameOwner } from "../find/tests/each-client";
+import { hasFailed, isRefused, listRounds, nameOwner } from "../find/tests/each-client";
 import type { Join, JoinedClient } from "../join/join";
 import type { JoinedHold, JudgedRound } from "../join/outcomes";
 import { findEnd } from "../join/overlaps";
@@ -65,8 +65,9 @@ export function summarize(facts: TraceFacts, findings: readonly Finding[]): stri
   const doubt = findDoubt(facts);
   const isHarmless = findings.every(({ level }) => level !== "harm");
   const isHealthy = isHarmless && doubt === null && isFollowed(findings);
-  const refused = join.clients.filter((client) => listRounds(client, "attempt").some(hasFailed));
-  const refusals = attempts.filter(hasFailed).length;
+  const refused = join.clients.filter((client) => listRounds(client, "attempt").some(isRefused));
+  const refusals = attempts.filter(isRefused).length;
+  const failures = attempts.filter(hasFailed).length - refusals;
   const unknown = attempts.filter(({ outcome }) => outcome === "unknown").length;
   const repeated = attempts.filter(({ outcome }) => outcome === "own_token").length;
   const untraced = join.nodes.flatMap(({ node, isTracedThroughout }) => (isTracedThroughout ? [] : node));
@@ -82,6 +83,8 @@ export function summarize(facts: TraceFacts, findings: readonly Finding[]): stri
     holds.length > 0 && describeHolders(holds, join, isExclusive),
     refusals > 0 &&
       `${who} ${refused.length > 1 ? "were" : "was"} refused ${refusals === 1 ? "once" : countOf(refusals, "time")}.`,
+    failures > 0 &&
+      `${countOf(failures, refusals > 0 ? "other attempt" : "attempt")} ${join.nodes.length === 1 ? "failed" : "had no quorum"}.`,
     repeated > 0 && `${countOf(repeated, "attempt")} had the holder's own token, and may have been granted.`,
     unknown > 0 &&
       `Without ${nameNodes(untraced)}, it is unknown whether ${countOf(unknown, unknown < attempts.length ? "other attempt" : "attempt")} had a quorum.`,

@@ -224,7 +224,7 @@ export class KeyModel {
   }
 
   #applyAndDescribe(use: KeyUse): Change {
-    const held = this.#findHeld(use.at);
+    const held = this.#findHeld(use);
     const [value] = held?.values.size === 1 ? held.values : [];
     const [isStateKnown, expiry] = [!this.#isUnsure, held?.until];
     this.#apply(use);
@@ -258,7 +258,7 @@ export class KeyModel {
     const note = (step: Step["kind"], hold: ReplayedHold): void => this.#note({ kind: step, use, hold, isChecked });
     // A script that compares and then deletes or sets the TTL has found its token, which proves that the key existed.
     const isProven = use.script !== null && hasEffect(use, "compare") && (kind === "delete" || kind === "expire");
-    const held = isProven ? this.#assumeHeld(use.at) : this.#findHeld(use.at);
+    const held = isProven ? this.#assumeHeld(use) : this.#findHeld(use);
     if (effect.unless !== undefined && held?.values.has(effect.unless)) return;
     // After a write with an unknown result, the model forgets the key's state. It cannot compute a digest, so a command
     // with one is such a write unless it comes from the holder's connection.
@@ -299,7 +299,7 @@ export class KeyModel {
       // A script that goes on to read its own token may still grant the lock.
       if (!isFree && held?.values.has(value) && use.script?.tokens.includes(value) && hasEffect(use, "compare")) return;
       if (!isFree) {
-        note("refused", this.#assumeHeld(use.at));
+        note("refused", this.#assumeHeld(use));
         // The connection's next commands may continue this attempt: with a separate EXPIRE (`#refusedIn`), or as a
         // leader's renewal (`#attempts`, see `#noteRenewal`).
         if (ttlMs === NEVER && use.script === null) this.#refusedIn.set(use.address, use.unit);
@@ -386,7 +386,7 @@ export class KeyModel {
     const isComparing = hasEffect(use, "compare");
     // A script that writes after asking only whether the key exists has found none.
     const held =
-      hasEffect(use, "probe") && !isComparing && this.#acquiredIn !== use.unit ? undefined : this.#findHeld(use.at);
+      hasEffect(use, "probe") && !isComparing && this.#acquiredIn !== use.unit ? undefined : this.#findHeld(use);
     // A write is the holder's if it has the holder's value, or follows a comparison while that value is unknown.
     const isOwn = held !== undefined && (held.values.has(value) || (held.values.size === 0 && isComparing));
     const isKept = isOwn || kind === "join";
@@ -418,7 +418,7 @@ export class KeyModel {
    * the holder.
    */
   #applyScriptWithoutStep(use: KeyUse, tokens: readonly string[]): void {
-    const held = this.#findHeld(use.at);
+    const held = this.#findHeld(use);
     // Some clients use one token for all attempts, so an earlier hold does not make an attempt a late renewal.
     const isAttempt =
       hasEffect(use, "probe") ||
@@ -430,7 +430,7 @@ export class KeyModel {
     if (own && own === held) own.addresses.add(use.address);
     else if (own) this.#note({ kind: "missed", use, hold: own, isChecked: true });
     else if (known === undefined && isLikeRefusedScript(use) && (held || this.#isNearExpiry(use.at)))
-      this.#note({ kind: "refused", use, hold: this.#assumeHeld(use.at), isChecked: false });
+      this.#note({ kind: "refused", use, hold: this.#assumeHeld(use), isChecked: false });
   }
 
   /**
@@ -442,17 +442,15 @@ export class KeyModel {
    *   expiry
    * - none: yes if the model has no hold
    */
-  #isFree(effect: Effect, { at, serverAt }: KeyUse): boolean {
-    const held = this.#findHeld(at);
+  #isFree(effect: Effect, use: KeyUse): boolean {
+    const { at } = use;
+    const held = this.#findHeld(use);
     if (held?.values.has(effect.value ?? "")) return false;
     const outcome = this.#outcomes.get(effect);
     // A value that was used before may have won in a later attempt, after the trace. So its inferred success does not
     // override a hold that has a known connection and is not about to expire.
     const isStillHeld = held?.addresses.size && !this.#isNearExpiry(at) && this.#byValue.has(effect.value ?? "");
     if (outcome === true) return !isStillHeld;
-    // Redis keeps a key through the whole millisecond of its expiry.
-    const { isDeleted = true, until = 0 } = this.latest ?? {};
-    if (!isDeleted && Math.floor(serverAt) === Math.floor(serverAt + until - at)) return false;
     return (
       held === undefined && !(outcome === false && (!this.#isAnchored || this.#isUnsure || this.#isNearExpiry(at)))
     );
@@ -463,23 +461,24 @@ export class KeyModel {
     return last?.isDeleted === false && Math.abs(at - last.until) <= EXPIRY_ERROR_MS;
   }
 
-  #findHeld(at: number): ReplayedHold | undefined {
+  /** The hold that a use met. Redis keeps a key through the whole millisecond of its expiry. */
+  #findHeld({ at, serverAt }: KeyUse): ReplayedHold | undefined {
     const last = this.latest;
-    return last?.isDeleted === false && at < last.until ? last : undefined;
+    return last?.isDeleted === false && Math.floor(serverAt) <= serverAt + last.until - at ? last : undefined;
   }
 
   /**
    * The hold at a time when the key is known to have existed. Starts one with an unknown holder if the model has none.
    */
-  #assumeHeld(at: number): ReplayedHold {
-    return (this.#isNearExpiry(at) ? this.latest : this.#findHeld(at)) ?? this.#startHold(at, NEVER, []);
+  #assumeHeld(use: KeyUse): ReplayedHold {
+    return (this.#isNearExpiry(use.at) ? this.latest : this.#findHeld(use)) ?? this.#startHold(use.at, NEVER, []);
   }
 
   /** Ends the latest hold and starts a new one. */
   #startHold(from: number, until: number, values: readonly string[]): ReplayedHold {
     const before = this.latest;
     // A hold that ends with neither a deletion nor an expiry was overwritten or evicted.
-    this.hasDisplacedHold ||= this.#findHeld(from) !== undefined && !this.#isNearExpiry(from);
+    this.hasDisplacedHold ||= before?.isDeleted === false && from + EXPIRY_ERROR_MS < before.until;
     if (before !== undefined) before.until = Math.min(before.until, from);
     const hold = { from, until, isDeleted: false, values: new Set(values), addresses: new Set<string>() };
     for (const value of values) this.#byValue.set(value, hold);

@@ -5,7 +5,7 @@ import { isStructured } from "../effect/mistakes";
 import { listRandomIds } from "../effect/same-holder";
 import { unescapeBytes } from "../parse/calls";
 import { followsRefusingRead, isPromptlyAfter, isRevocable, OpenHolds, revokeRelease } from "./open-holds";
-import { findTtlMs, listDone, mayBeMixed, measureSpreadMs, type Round } from "./rounds";
+import { findTtlMs, listDone, listRefused, mayBeMixed, measureSpreadMs, type Round } from "./rounds";
 import { findFirst } from "./senders";
 import { CLOCK_ERROR_MS, INFERRED, type TimedCommand, type TimedKey } from "./timeline";
 
@@ -20,7 +20,7 @@ const NEVER = Number.POSITIVE_INFINITY;
  * - may_hold: it kept a majority of the nodes that its client asks, which are fewer than all; or it extended fewer keys
  * - too_late: its keys were on a majority only after its client had begun to release them, or its TTL had passed
  * - unknown: nodes that were not traced may have completed a quorum
- * - own_token: it had a quorum if its script grants the lock wherever the key already has its token
+ * - own_token: it may have had a quorum, if its script grants the lock wherever the key already has its token
  */
 export type Outcome = "quorum" | "may_hold" | "too_late" | "failed" | "unknown" | "own_token";
 
@@ -308,13 +308,15 @@ function judgeAttempt(round: JudgedRound, state: TokenState, setup: JudgeSetup):
   // A client that has given up such a majority once needs more.
   const outcome = found === "may_hold" && state.hasGivenUp ? "failed" : found;
   state.hasGivenUp ||= outcome === "failed" && done.length >= quorumOf(state.askedCount) && !token.startsWith(INFERRED);
-  const votes = [...round.commands.values()].filter((each) => each.isDone || each.findsOwnToken).length;
-  round.outcome = outcome === "failed" && votes >= state.quorum ? "own_token" : outcome;
+  state.hasFailed = outcome === "failed" || outcome === "too_late";
+  const silent = [...round.commands.values()].filter(({ isDone, findsOwnToken }) => !isDone && findsOwnToken).length;
+  // The commands of requests that share a token can be paired wrongly, so only refusals rule out a grant.
+  const mayBeGranted = silent > 0 && (done.length + silent >= state.quorum || listRefused(round).length === 0);
+  round.outcome = state.hasFailed && mayBeGranted ? "own_token" : outcome;
   // The expiry of a key from before the trace is known only within a round trip, so that key may have refused it.
   const isAtExpiry = ({ node, until, isDeleted }: TimedKey): boolean =>
     !isDeleted && done.some((each) => each.node === node && Math.abs(each.at - until) <= setup.errorMs);
   if (setup.startKeys.some(isAtExpiry) || mayBeMixed(round)) round.doubt = "unproven";
-  state.hasFailed = outcome === "failed" || outcome === "too_late";
   if (outcome === "failed" || outcome === "too_late") {
     if (!state.hold?.keys.some(({ until }) => until > round.at)) state.hold = undefined;
     return undefined;

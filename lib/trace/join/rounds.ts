@@ -74,7 +74,8 @@ export function omitEarlierRounds(commands: readonly TimedCommand[], from: numbe
 
 /**
  * A node that ran as many alike commands as any other has skipped no round, however late they arrive. Another node's
- * command belongs to the latest round, since a client may stop asking once a quorum is impossible.
+ * command belongs to the latest round, since a client may stop asking once a quorum is impossible, unless an earlier
+ * attempt is still under way.
  *
  * @param commands oldest first
  * @param startTimes by node: when its trace began
@@ -106,7 +107,8 @@ export function joinRounds(
     const { node, at, role, token, host, connectionName, isTokenless } = command;
     const sender = `${node} ${host} ${connectionName}`;
     let index = nextIndexes.get(node) ?? 0;
-    if (byNode.get(node)?.length !== most) index = Math.max(index, rounds.length - 1);
+    if (byNode.get(node)?.length !== most)
+      while (index < rounds.length - 1 && !isUnderWay(rounds[index], at)) index += 1;
     const earliest = Math.max(
       at - DELAY_MS_MAX,
       // The node's command of a round from before its trace was not seen, unless it is the next one to arrive.
@@ -123,6 +125,11 @@ export function joinRounds(
   }
   const all = [...inTurn.flatMap(joinInTurn), ...[...kinds.values()].flatMap(({ rounds }) => rounds)];
   return all.sort((a, b) => a.at - b.at);
+}
+
+/** Whether an attempt is recent and no node has refused it, so that its other commands are still to come. */
+function isUnderWay(round: Round | undefined, at: number): boolean {
+  return round?.kind === "attempt" && at - round.at < LATE_MS_MIN && listRefused(round).length === 0;
 }
 
 /**
@@ -174,6 +181,11 @@ export function mayBeMixed(round: Round): boolean {
 
 export function listDone({ commands }: Round): TimedCommand[] {
   return [...commands.values()].filter(({ isDone }) => isDone);
+}
+
+/** The commands of an attempt that a key was in the way of. A script may accept a key with its own token. */
+export function listRefused({ commands }: Round): TimedCommand[] {
+  return [...commands.values()].filter(({ isDone, key, findsOwnToken }) => !isDone && key && !findsOwnToken);
 }
 
 export function findTtlMs({ commands }: Round): number | undefined {

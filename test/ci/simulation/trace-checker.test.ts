@@ -200,7 +200,19 @@ test.each([
   ["the DEL of a request that joined a hold is no late release of an earlier one", 20270125],
   ["the DEL of a request that was silently let in proves no overlap", 20275615],
   ["a slow node's attempt from before the trace does not shift the later ones of its token", 20277755],
+  ["a script can find its own token in the millisecond of the key's expiry", 20266033],
+  ["so can one that only reads, on several nodes", 20265108],
+  ["an attempt that no node refused was not refused, although its client asks too few", 20260196],
+  ["a slow node's command that was left without its attempt is no refusal", 20263431],
 ])("with concurrent requests, %s", async (_, seed) => {
   const score = await checkSeeds(seed, 1, createConcurrentProgram);
   expect(score.problems).toEqual([]);
+});
+
+test("a slow node's commands stay with their attempts when two requests ask at once", async () => {
+  const score = new Score();
+  const { text, joinedSummary } = await checkProgram(createConcurrentProgram(20263474), score);
+  expect(score.problems).toEqual([]);
+  expect(joinedSummary).toMatch(/^job-0 had a quorum 9 times. 8 attempts had the holder's own token/);
+  expect(text).not.toContain("no quorum");
 });

@@ -209,9 +209,7 @@ export function checkAnswer(program: Program, truth: ReturnType<typeof readTruth
     for (const [, count] of text.matchAll(/(\d+) clients/g))
       if (Number(count) > program.clients.length) fail("false count", text);
   const refusals = /refused (\d+) times/.exec(answer.joinedSummary.replace("refused once", "refused 1 times"))?.[1];
-  // On several nodes, the join can pair the commands of two attempts with one token, so that one seems to fail.
-  if (program.requests !== undefined && program.delaysMs.length === 1 && truth.refusals === 0 && refusals !== undefined)
-    fail("false count", answer.joinedSummary);
+  if (program.requests !== undefined && Number(refusals) > truth.refusals) fail("false count", answer.joinedSummary);
 
   const [first] = findings;
   const hasSecondHolder = lanes.some(({ marks }) => marks.some(({ kind }) => kind === "second_holder"));

@@ -3,6 +3,7 @@
 import { hideUnknownCodes } from "@/lib/contract";
 import type { Join, JoinedClient } from "../../join/join";
 import type { JudgedRound } from "../../join/outcomes";
+import { listRefused } from "../../join/rounds";
 import { distinct, type Found, type TraceFacts } from "../finding";
 
 export type Test = (facts: TraceFacts) => readonly Found[];
@@ -33,6 +34,11 @@ export function listRounds({ rounds }: JoinedClient, kind: JudgedRound["kind"]):
 
 export function hasFailed({ outcome }: JudgedRound): boolean {
   return outcome === "failed" || outcome === "too_late";
+}
+
+/** Whether an attempt failed because keys were in its way, and not because it reached too few nodes, or too late. */
+export function isRefused(round: JudgedRound): boolean {
+  return round.kind === "attempt" && hasFailed(round) && 2 * listRefused(round).length >= round.commands.size;
 }
 
 /** Null for a holder that sent no command, and has no known name. */
