@@ -3,10 +3,11 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, onTestFinished, test } from "vitest";
 import { listAuditFields, listRestorable } from "@/components/history/audit-fields";
+import { eventWords } from "@/components/history/event-looks";
 import { adviseOnPast, describeFates } from "@/lib/cli/explanations/ran-twice";
 import { type AuditEntry, auditEntrySchema, EVERY_KEY, summarizeFates, toApiHold } from "@/lib/contract";
 import { Store } from "@/lib/database";
-import { DatabaseAuditLog } from "@/lib/history";
+import { DatabaseAuditLog, readHistory } from "@/lib/history";
 import { decodeHold } from "@/lib/history/holds/hold-rows";
 import { readServerEvents } from "@/lib/history/past/server-events";
 import { addLostOutcomes, entriesByLock, readAction, readRestored } from "@/lib/locks/holds/removals/operator-actions";
@@ -200,4 +201,39 @@ test("server events with and without fates open whole, and why tells them", asyn
   ]);
   expect(adviseOnPast(pastOf("nightly"), false)).toContain("compare its runs with the failover");
   expect([describeFates(pastOf("mail"), false), adviseOnPast(pastOf("mail"), false)]).toEqual([[], null]);
+});
+
+// Stored format: later versions must read this sample unchanged. One of three nodes refuses the login for a minute.
+const REFUSED_LOGIN_OF_0_15 = {
+  runs: [{ since: 1_799_430_000_000, until: 1_799_430_180_000 }],
+  quorum: [
+    { at: 1_799_430_000_000, voting: 3, n: 3 },
+    { at: 1_799_430_060_000, voting: 2, n: 3 },
+    { at: 1_799_430_120_000, voting: 3, n: 3 },
+  ],
+  node_states: [
+    { at: 1_799_430_000_000, node: "a", state: "admitted" },
+    { at: 1_799_430_000_000, node: "b", state: "admitted" },
+    { at: 1_799_430_000_000, node: "c", state: "admitted" },
+    { at: 1_799_430_060_000, node: "a", state: "login_refused" },
+    { at: 1_799_430_120_000, node: "a", state: "admitted" },
+  ],
+};
+
+test("a refused login of 0.15 is shown as that, and not as a node without a reply", async () => {
+  const store = await Store.open({ kind: "file", path: join(folder, "a.db") }, { cluster: "main", console: "a:1" });
+  onTestFinished(() => store.close());
+  for (const [table, rows] of Object.entries(REFUSED_LOGIN_OF_0_15))
+    await store.database
+      .insertInto(table as keyof typeof REFUSED_LOGIN_OF_0_15)
+      .values(rows.map((row) => ({ ...row, ...store.owner })))
+      .execute();
+  const range = { from: 1_799_430_000_000, to: 1_799_430_180_000, tz: "UTC", limit: 10 };
+  const { events } = await readHistory(store, range, 1_800_000_000_000);
+  expect(events).toMatchObject([
+    { kind: "node", node: "a", state: "login_refused", at: 1_799_430_060_000, until: 1_799_430_120_000 },
+  ]);
+  expect(events.map((event) => eventWords(event))).toMatchObject([{ subject: "Node a", text: "login refused" }]);
+  const during = await readHistory(store, { ...range, to: 1_799_430_090_000 }, 1_799_430_090_000);
+  expect(during.summary).toContain("a (login refused)");
 });
