@@ -139,11 +139,17 @@ export class Alerts {
     return { byCause: Object.fromEntries(counted), failed, failuresTotal: this.#outbox.failures };
   }
 
-  /** Says if a silence of all alerts, of stuck locks or of these locks will cover an alert. It does not ask the store. */
-  applySilences(pending: PendingAlert | undefined, resources: readonly string[]): PendingAlert | undefined {
+  /** Says if a silence of all alerts, of stuck locks or of these locks will cover an alert. */
+  async applySilences(
+    pending: PendingAlert | undefined,
+    resources: readonly string[],
+  ): Promise<PendingAlert | undefined> {
     if (pending?.inMs == null) return pending;
+    // Only a process that evaluates alerts follows the stored state. A direct command does not.
+    const { mutes } =
+      this.isRunning || !this.#options.store.isAvailable ? this.#latest : (await this.#row.read()).state;
     const dueAt = this.#options.wallClock() + pending.inMs;
-    const silences = this.#latest.mutes.filter(({ until }) => until > dueAt);
+    const silences = mutes.filter(({ until }) => until > dueAt);
     const isSilenced =
       silences.some(({ cause, node }) => node === null && (cause === null || cause === "stuck")) ||
       (resources.length > 0 && resources.every(matchSilencedLocks(silences)));

@@ -124,7 +124,14 @@ export function sessionOf(context: Runtime, person: Person | null): DirectSessio
       await cluster.loadPast?.([resource]);
       const range = { from: 0, to: Date.now(), limit: TIMELINE_HOLDS_MAX };
       const holds = store.isAvailable ? readHoldsOf(store, resource, range).catch(() => []) : undefined;
-      return inventory.lookup.detail(resource, undefined, holds, context.caller.person, context.caller.person);
+      const lock = await inventory.lookup.detail(
+        resource,
+        undefined,
+        holds,
+        context.caller.person,
+        context.caller.person,
+      );
+      return { ...lock, pendingAlert: await cluster.alerts.applySilences(lock.pendingAlert, [resource]) };
     },
     async readLocks(resources) {
       await cluster.loadPast?.(resources);

@@ -61,7 +61,8 @@ test("a warning announces no alert that a silence will cover", async () => {
   const world = await AlertWorld.start(1, ["stuck"]);
   const { call, cluster } = await world.startConsole();
   await call("POST /alerts/mutes", { body: { pattern: "mail:*", until: Date.now() + 600_000 } });
-  const announce = (inMs: number, ...resources: string[]) => cluster.alerts.applySilences({ inMs }, resources)?.inMs;
-  expect(announce(1000, "mail:1")).toBeNull();
-  expect([announce(1000, "mail:1", "other"), announce(700_000, "mail:1")]).toEqual([1000, 700_000]);
+  const announce = async (inMs: number, ...resources: string[]) =>
+    (await cluster.alerts.applySilences({ inMs }, resources))?.inMs;
+  expect(await announce(1000, "mail:1")).toBeNull();
+  expect([await announce(1000, "mail:1", "other"), await announce(700_000, "mail:1")]).toEqual([1000, 700_000]);
 });

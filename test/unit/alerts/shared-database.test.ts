@@ -122,3 +122,13 @@ describe("without the database", () => {
     await expectEvents("began");
   });
 });
+
+test("a process that evaluates no alerts, such as a direct command, announces none that a stored silence covers", async () => {
+  const [console, command] = [world.start(), world.start()];
+  await world.advance();
+  await command.stop();
+  const announce = async (inMs: number) => (await command.alerts.applySilences({ inMs }, ["mail:1"]))?.inMs;
+  expect(await announce(1000)).toBe(1000);
+  await console.silence(MINUTE_MS, "stuck");
+  expect([await announce(1000), await announce(2 * MINUTE_MS)]).toEqual([null, 2 * MINUTE_MS]);
+});

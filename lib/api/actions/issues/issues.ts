@@ -28,9 +28,9 @@ export async function readIssues(context: ActionContext, isFresh: boolean): Prom
   const list = (await inventory.issues(status, isFresh)).list();
   const { gaps } = inventory.progress.scan();
   const written = await Promise.race([reading, sleep(NOTES_WAIT_MS, null, { ref: false })]);
-  const causes = list.causes.map((issue) => {
+  const causes = await Array.fromAsync(list.causes, async (issue) => {
     const note = written?.find(({ resource }) => issue.items.some((item) => item.resource === resource));
-    return { ...completeIssue(issue, context), note: note?.text };
+    return { ...(await completeIssue(issue, context)), note: note?.text };
   });
   return {
     ...list,
@@ -43,11 +43,11 @@ export async function readIssues(context: ActionContext, isFresh: boolean): Prom
   };
 }
 
-function completeIssue(issue: Issue, context: ActionContext): Issue {
+async function completeIssue(issue: Issue, context: ActionContext): Promise<Issue> {
   const { alerts, rules } = context.cluster;
   // A lock that the issue does not name may not be silenced.
   const resources = issue.items.length < issue.locks ? [] : issue.items.map(({ resource }) => resource);
-  const pendingAlert = alerts.applySilences(issue.pendingAlert, resources);
+  const pendingAlert = await alerts.applySilences(issue.pendingAlert, resources);
   return { ...addAddress(issue, context), pendingAlert, runbookUrl: rules.findRunbook(issue.items) };
 }
 

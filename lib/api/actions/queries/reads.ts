@@ -103,7 +103,7 @@ async function readDetail(resource: string, context: ActionContext): Promise<Loc
   const stored = readHoldsOf(store, resource, { from: 0, to: Math.round(wallClock()), limit: TIMELINE_HOLDS_MAX });
   const inTime = Promise.race([stored.catch(() => []), sleep(STORED_WAIT_MS, [], { ref: false })]);
   const detail = await inventory.lookup.detail(resource, caller.person, inTime, caller.person, caller.person);
-  const pendingAlert = cluster.alerts.applySilences(detail.pendingAlert, [resource]);
+  const pendingAlert = await cluster.alerts.applySilences(detail.pendingAlert, [resource]);
   return { ...detail, pendingAlert, undo: findUndo(context, resource) };
 }
 
