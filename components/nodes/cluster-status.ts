@@ -107,6 +107,14 @@ export function clusterStatus(cluster: Cluster): ClusterStatus {
   };
 }
 
+/** Why Acquire is disabled although the nodes are available; null if it is not. */
+export function findAcquireBar(cluster: Cluster): string | null {
+  // An outage is the page's headline already, and an acquire can wait for the end of a quarantine.
+  const mayWait = cluster.nodes.some(({ quarantinedForMs }) => quarantinedForMs > 0);
+  const isBarred = cluster.canLose < 0 && !mayWait && clusterStatus(cluster).locking !== "stopped";
+  return isBarred ? "too few nodes grant locks to this console: see Nodes" : null;
+}
+
 function describeTolerance(canLose: number, { nodes }: Cluster): string {
   if (canLose === 0) return "One failure stops locking.";
   // A node that is back may lack the keys of the locks that are held.

@@ -113,10 +113,10 @@ function describeCluster(state: FreePlayState): Label {
   const { n, quorum } = cluster;
   const voting = countVoters(state);
   const canLose = voting - quorum;
-  if (cluster.canLose < 0 && clusterStatus(cluster).locking !== "stopped") {
-    return { text: "This console cannot acquire locks.", tone: "risk" };
-  }
-  if (voting === n && clusterStatus(cluster).locking === "waiting")
+  const { locking, title } = clusterStatus(cluster);
+  if (cluster.canLose < 0 && locking !== "stopped")
+    return locking === "works" ? { text: title } : { text: "This console cannot acquire locks.", tone: "risk" };
+  if (voting === n && locking === "waiting")
     return { text: `${describeRecentLosses(cluster)} New locks wait.`, tone: "risk" };
   if (n === 1)
     return canLose < 0

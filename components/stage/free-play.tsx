@@ -4,6 +4,7 @@ import { healFault, setFault, useForbiddenReason, useLock, useOwnTicking, useRes
 import { useClusters } from "../clusters/clusters-context";
 import { QuorumDiagram } from "../lab/diagram/quorum-diagram";
 import { useBlockedReason } from "../locks/use-blocked-reason";
+import { clusterStatus, findAcquireBar } from "../nodes/cluster-status";
 import { Link, useGoTo } from "../ui/link";
 import { useAct } from "../ui/use-act";
 import { useExitPath } from "./exit-path";
@@ -35,7 +36,9 @@ export function FreePlay({ cluster, staleBecause, onScenario }: Props): ReactNod
   const lock = useLock(LOCK_ID).data;
   const restartChecks = useRestartChecks(cluster);
   const nowMs = useOwnTicking((now) => now);
-  const blocked = useBlockedReason(RESOURCE);
+  // With a problem of the nodes, the controls stay available to repair it.
+  const blocked =
+    useBlockedReason(RESOURCE) ?? (clusterStatus(cluster).locking === "works" ? findAcquireBar(cluster) : null);
   const forbidden = useForbiddenReason("admin");
   const nodesBlocked = cluster.embedded ? (blocked ?? forbidden) : blocked;
   const { problem, act } = useAct();

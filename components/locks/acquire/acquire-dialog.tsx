@@ -9,7 +9,7 @@ import {
   useCluster,
   useIsSingleNode,
 } from "@/lib/web";
-import { clusterStatus } from "../../nodes/cluster-status";
+import { findAcquireBar } from "../../nodes/cluster-status";
 import { Button } from "../../ui/button";
 import { Dialog } from "../../ui/dialog";
 import { openOverlay } from "../../ui/overlay";
@@ -27,10 +27,7 @@ type ButtonProps = {
 
 export function AcquireButton({ children, look = "plain", resource }: ButtonProps) {
   const cluster = useCluster().data;
-  // An outage is the page's headline already, and an acquire can wait for the end of a quarantine.
-  const mayWait = cluster?.nodes.some(({ quarantinedForMs }) => quarantinedForMs > 0);
-  const isBarred = cluster && cluster.canLose < 0 && !mayWait && clusterStatus(cluster).locking !== "stopped";
-  const blocked = useBlockedReason() ?? (isBarred ? "too few nodes grant locks to this console: see Nodes" : null);
+  const blocked = useBlockedReason() ?? (cluster ? findAcquireBar(cluster) : null);
   const open = () => openOverlay(<AcquireDialog resource={resource ?? ""} isFixed={resource !== undefined} />);
   return (
     <Button look={look} disabledReason={blocked} onClick={open}>

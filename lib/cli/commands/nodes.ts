@@ -79,8 +79,7 @@ function describeLosses(cluster: Cluster): string {
 
 function summarize(cluster: Cluster): string {
   const { n, quorum, canLose } = assessAvailability(cluster);
-  const scope =
-    cluster.canLose < 0 && canLose >= 0 ? ` The console cannot acquire locks. ${describeOtherClients(cluster)}` : "";
+  const scope = cluster.canLose < 0 && canLose >= 0 ? ` ${describeWhoCanAcquire(cluster)}` : "";
   const [first] = cluster.nodes;
   const outage = describeShardOutage(first);
   const doubt = describeOutageDoubt(cluster);
@@ -89,6 +88,15 @@ function summarize(cluster: Cluster): string {
   if (n === 1)
     return `The ${first?.shards ? "Redis Cluster" : "server"} is ${canLose < 0 ? "unavailable" : "available"}.${scope}`;
   return `Voting nodes: ${cluster.voting} of ${n}. Quorum: ${quorum}.${findGuardWait(cluster) ? " New locks wait." : ""}${doubt === undefined ? scope : ` ${plain(doubt)}`}`;
+}
+
+/** For available nodes that grant the console too few votes. That is only worth saying if a node has a problem. */
+function describeWhoCanAcquire(cluster: Cluster): string {
+  const isHealthy = ({ isCopy, openToOthers, faults, condition }: ClusterNode): boolean =>
+    isCopy || (openToOthers === true && faults.length === 0 && condition !== "quarantined" && condition !== "drained");
+  return cluster.nodes.every((node) => node.voting || isHealthy(node))
+    ? describeOtherClients(cluster, "Applications can lock.")
+    : `The console cannot acquire locks. ${describeOtherClients(cluster)}`;
 }
 
 export const drain: Command = {

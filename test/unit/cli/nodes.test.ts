@@ -51,3 +51,9 @@ test("for members of one Redis Cluster, nodes begins with the advice and lists e
   expect(lines[0]).toContain("one client for the whole Cluster");
   expect(lines.filter((line) => /^r:700\d +primary/.test(line))).toHaveLength(2);
 });
+
+test("nodes says that the console cannot acquire only if a node has a problem", async () => {
+  expect((await run("off", OPEN)).lines[0]).toBe("The server is available. Applications can lock.");
+  const { lines } = await run("off", { ...OPEN, faults: ["Missing permission."] });
+  expect(lines[0]).toContain("The console cannot acquire locks.");
+});

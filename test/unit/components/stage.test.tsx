@@ -245,3 +245,13 @@ it("healthy nodes that grant no locks to the console show that only at Acquire",
   const button = await screen.findByRole("button", { name: /too few nodes grant locks to this console/ });
   expect(button.getAttribute("aria-disabled")).toBe("true");
 });
+
+it("Present says that only at its controls too", async () => {
+  const nodes = [clusterNode("a", { voting: false, openToOthers: true })];
+  const cluster = clusterOf({ n: 1, quorum: 1, nodes, voting: 0, canLose: -1 });
+  stubApi({ "GET /cluster": () => [cluster] });
+  show(<FreePlay cluster={cluster} staleBecause={null} onScenario={() => undefined} />);
+  await screen.findByText(/^Controls unavailable: too few nodes grant locks to this console/);
+  expect(screen.getByRole("heading", { level: 1 }).textContent).toBe("Node up");
+  expect(screen.getByRole("button", { name: "Acquire as Alice" }).getAttribute("aria-disabled")).toBe("true");
+});
