@@ -54,6 +54,12 @@ export function getIssueLook(issue: Issue): KindLook & { readonly color: string 
   if (kind === "client" && client !== undefined)
     return { word: `holder ${client.status}`, icon: STATUS_LOOKS[client.status].icon, color };
   if (kind === "leftover" && issue.forceExpireUnfinished) return { word: "unfinished", icon, color };
+  // A pool or a proxy can close one connection of a holder that is still connected.
+  if (
+    holderState === "disconnected" &&
+    (issue.connection !== undefined || issue.evidence.includes("connection_closed"))
+  )
+    return { word: EVIDENCE_WORDS.connection_closed, icon: Unplug, color };
   if (holderState === "disconnected" || (holderState === "unresponsive" && kind !== "no_expiry" && !issue.blocking))
     return { word: HOLDER_STATE_LABELS[holderState], icon: holderState === "disconnected" ? Unplug : icon, color };
   return { word: unconfirmed ? "possible outage" : word, icon, color };
@@ -161,7 +167,7 @@ export function issueFacts(issue: Issue): string {
   if (service !== undefined)
     return `${count} held by ${service.processes.toLocaleString("en-US")} ${issue.holderState ?? "disconnected or unresponsive"} processes of ${readableKey(service.name)}`;
   if (isAboutConnections(issue) && locks > 1)
-    return `${count}, ${issue.connection ? "holder" : "several holders"} disconnected`;
+    return `${count}, ${issue.connection ? "connection" : "several connections"} closed`;
   const status =
     issue.connection && !evidence.includes("connection_closed")
       ? [CONNECTION_LABELS[issue.connection.status].toLowerCase()]
@@ -237,7 +243,7 @@ export function describeHeadline(issue: Issue): string {
   const family = getIssueFamily(issue);
   const subject = isMany ? `${count}${family ? ` of ${readableKey(family)}` : ""}` : readableKey(names ?? "");
   if (isAboutConnections(issue))
-    return `${subject}: ${isMany && !issue.connection ? "the holders" : "the holder"} disconnected`;
+    return `${subject}: ${isMany && !issue.connection ? "the holders' connections" : "the holder's connection"} closed`;
   if (issue.statuses !== undefined)
     return `${subject}: ${issue.statuses.map(({ status, locks }) => `${locks.toLocaleString("en-US")} ${LOCK_STATUS_LABELS[status]}`).join(", ")}`;
   if (kind === "leftover" && issue.forceExpireUnfinished) {

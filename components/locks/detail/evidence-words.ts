@@ -2,7 +2,7 @@ import type { Evidence } from "@/lib/contract";
 
 /** Labels of what is unusual about a lock. */
 export const EVIDENCE_WORDS: Readonly<Record<Evidence["kind"], string>> = {
-  connection_closed: "holder disconnected",
+  connection_closed: "connection closed",
   no_progress: "no progress",
   held_long: "long hold",
   never_renewed: "never renewed",

@@ -67,7 +67,8 @@ export function buildLanes({ holds, readAt }: Pick<HoldList, "holds" | "readAt">
       until: endedAt ?? readAt,
     });
     if (holderLostAt !== null) pins.push({ kind: "disconnected", at: holderLostAt });
-    if (hold.connection?.closedAt) pins.push({ kind: "disconnected", at: hold.connection.closedAt });
+    if (hold.connection?.closedAt)
+      pins.push({ kind: "disconnected", at: hold.connection.closedAt, word: "connection closed" });
     const pin = findPinKind(hold);
     if (endedAt !== null && pin !== null) pins.push({ kind: pin, at: endedAt, word: describeHoldEnd(hold) });
     const until = findReliedUntil(hold, readAt);

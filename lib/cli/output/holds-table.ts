@@ -60,7 +60,8 @@ function listEvents({
   const evidence = new Set(conditions.flatMap(({ evidence }) => evidence).filter((kind) => kind !== "lost"));
   return [
     lateMs !== null && lateMs > 0 && `released ${time(lateMs)} late`,
-    disconnectedAt != null && `holder disconnected at ${formatMoment(disconnectedAt)}`,
+    disconnectedAt != null &&
+      `${holderLostAt === null ? "connection closed" : "holder disconnected"} at ${formatMoment(disconnectedAt)}`,
     longestWaitMs > 0 && `longest wait ${atLeast(time(longestWaitMs))}`,
     evidence.size > 0 && [...evidence].join(),
     ...conclusions.map(({ kind }) => `trace: ${CONCLUSION_LABELS[kind]}`),

@@ -121,7 +121,7 @@ test.for([
   expect(page?.holder?.connection?.status).toBe("closed");
   expect(page?.evidence.some(({ kind }) => kind === "connection_closed")).toBe(isUnexpected);
   // The warning for its age states any other close.
-  if (page?.severity) expect(page.diagnosis.headline).toContain("holder disconnected");
+  if (page?.severity) expect(page.diagnosis.headline).toContain("holder's connection closed");
 });
 
 test("a thread's hold is open while any connection of its process is, and their common close needs no learning", async () => {

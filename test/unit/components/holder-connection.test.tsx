@@ -147,8 +147,8 @@ it("rows, lanes and exports name the host", () => {
 });
 
 it.each([
-  [CLOSED, "2 locks: the holder disconnected", "Force-expire 2 locks…"],
-  [undefined, "2 locks: the holders disconnected", "Force-expire job…"],
+  [CLOSED, "2 locks: the holder's connection closed", "Force-expire 2 locks…"],
+  [undefined, "2 locks: the holders' connections closed", "Force-expire job…"],
 ])("an issue's action covers the locks of one connection: %#", (connection, headline, action) => {
   stubApi({});
   const cause = causeOf({

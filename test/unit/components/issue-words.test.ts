@@ -18,6 +18,10 @@ test.each<[Partial<Issue>, string]>([
     "text-risk | blocking | 10 seen failing to acquire · orders:42 | ",
   ],
   [{ holderState: "disconnected", evidence: [] }, "text-bad | holder disconnected | orders:42 | "],
+  [
+    { holderState: "disconnected", evidence: ["connection_closed"] },
+    "text-bad | connection closed | orders:42 | connection closed",
+  ],
   [{ holderState: "renewing", evidence: [] }, "text-bad | stuck | orders:42 | "],
   [{ severity: "warning", evidence: ["stopped_renewing"] }, "text-risk | stuck | orders:42 | renewals stopped"],
   [

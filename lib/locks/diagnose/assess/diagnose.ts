@@ -225,7 +225,7 @@ function describeHolderState(facts: LockFacts, conditions: readonly Condition[])
 }
 
 function describeDisconnect({ holder, hold, connection, now }: LockFacts): string {
-  if (holder === null) return `Its holder disconnected ${formatAge(now - (connection?.closedAt ?? now))} ago`;
+  if (holder === null) return `Its holder's connection closed ${formatAge(now - (connection?.closedAt ?? now))} ago`;
   // A console that missed the start of the hold may have missed the disconnect too.
   return `${escapeInvisible(holder.client.name)} disconnected ${atLeast(formatAge(holder.statusForMs), !hold.isStartExact)} ago`;
 }

@@ -27,7 +27,7 @@ function describeConcern(facts: LockFacts): string | null {
   const { purpose, hold, holder } = facts;
   const { connection, renewal } = findHolderState(facts) ?? {};
   if (connection === "disconnected" && !PURPOSES[purpose].ignores.includes("connection_closed"))
-    return "The holder disconnected. It may have exited, or still be working.";
+    return `${holder === null ? "The holder's connection closed" : "The holder disconnected"}. It may have exited, or still be working.`;
   if (holder?.client.status !== "responsive" && purpose !== "shared") {
     if ((renewal === "late" && hasKnownRenewalInterval(facts)) || renewal === "stopped")
       return "Its next renewal is overdue. The holder may have exited or hung, or only renew less often now.";

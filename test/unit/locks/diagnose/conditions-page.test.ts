@@ -29,20 +29,11 @@ function describeCondition({ summary, rating }: ConditionRow): string {
   return typeof rating !== "function" && rating.severity === "critical" ? `${summary} This is critical.` : summary;
 }
 
-/**
- * A condition without a label of its own appears on screen as a status, or under another condition's label. Kinds with
- * the same label are one condition to the reader, so they share a row.
- */
+/** A condition without a label of its own appears on screen as a status, or under another condition's label. */
 function listConditions(): string {
   const labels = new Map(Object.entries(EVIDENCE_WORDS));
   const labeled = CONDITIONS.filter(({ kind }) => labels.has(kind));
-  const rows = Array.from(
-    Map.groupBy(labeled, ({ kind }) => labels.get(kind) ?? ""),
-    ([label, group]) => [
-      formatLabel(label, group.map(({ kind }) => kind).join("`, `")),
-      group.map(describeCondition).join(" Or: "),
-    ],
-  );
+  const rows = labeled.map((row) => [formatLabel(labels.get(row.kind) ?? "", row.kind), describeCondition(row)]);
   return formatTable(["Condition", "Meaning"], rows);
 }
 

@@ -115,7 +115,7 @@ export const CONNECTION_CLOSED: ConditionRow = {
   issue: "stuck",
   evidence: ({ connection, now, refusals }) => ({
     kind: "connection_closed",
-    text: "Its holder disconnected while the connection was in use.",
+    text: "Its holder's connection closed while it was in use.",
     numbers: {
       forMs: Math.round(now - (connection?.closedAt ?? now)),
       othersFromHost: connection?.othersFromHost ?? 0,
@@ -123,7 +123,7 @@ export const CONNECTION_CLOSED: ConditionRow = {
     },
   }),
   advice: (facts) => ({
-    fact: "The holder is disconnected.",
+    fact: "The holder's connection closed.",
     ...forceExpire("It may still be working: pools and proxies close connections too.", ...listHolderSteps(facts)),
   }),
 };
