@@ -133,3 +133,16 @@ test("a loss that is reported after its failover was accounted for is still list
     events.noteLost({ ...createHold(resource, "1", 0), loss: { event: id } as never }, false);
   expect(summarizeFates(events.list())).toBe("2 locks lost, 5 kept (job, unseen)");
 });
+
+test("a lock with a TTL of an hour, in a family of brief holds, is critical after five minutes", async () => {
+  const simulation = simulate({});
+  const inventory = await simulation.startConsole();
+  const worker = simulation.worker("orders");
+  for (let id = 0; id < 100; id += 1)
+    simulation.at(1 + id, () => worker.acquire(`lock:order:${1000 + id}`, { ttl: 10, releaseAfter: 0.5 }));
+  simulation.at(110, () => worker.acquire("lock:order:2000", { ttl: 3600 }));
+  await simulation.advanceTo(110 + 4 * 60);
+  expect(await readIssues(simulation, inventory)).toMatchObject([{ severity: "warning" }]);
+  await simulation.advanceTo(110 + 5.5 * 60);
+  expect(await readIssues(simulation, inventory)).toMatchObject([{ kind: "stuck", severity: "critical" }]);
+});
