@@ -47,28 +47,30 @@ export interface GrantRequest {
 export type Grant = "won" | "open" | "held" | "unreachable" | "contested" | "waiting";
 
 /** @param votes one for each configured node */
-export function decideGrant(given: readonly Vote[], request: GrantRequest): Grant {
-  const votes = dropLostGrants(given, request);
+export function decideGrant(votes: readonly Vote[], request: GrantRequest): Grant {
   let granted = 0;
   let free = 0;
   let refused = 0;
   let pending = 0;
-  let trusted = 0;
   for (const vote of votes) {
-    if (isFree(vote)) free += 1;
-    else if (vote.kind === "refused") refused += 1;
-    else if (vote.kind === "pending") pending += 1;
-    if (vote.kind !== "granted") continue;
-    granted += 1;
-    if (isTrusted(vote.marker, request)) trusted += 1;
+    const { kind } = vote;
+    if (kind === "granted") granted += 1;
+    else if (kind === "pending") pending += 1;
+    else if (kind === "refused") refused += 1;
+    else if (isFree(vote)) free += 1;
   }
+  free += granted;
   const { quorum } = request;
   const membership = votes.length;
   const faults = membership - free - refused - pending;
   const result = tally({ granted: free, denied: refused + faults, membership, quorum });
+  // Most calls end here, so the markers are read only afterward.
+  if (result === "open" && refused + faults === 0) return "open";
+  const kept = dropLostGrants(votes, request);
+  if (kept !== votes) return decideGrant(kept, request);
   if (result === "open") return "open";
   if (result === "lost") return faults > membership - quorum ? "unreachable" : "held";
-  if (trusted >= quorum || isFirstUse(votes, request)) return "won";
+  if (countTrusted(votes, request) >= quorum || isFirstUse(votes, request)) return "won";
   if (pending > 0) return "open";
   if (listUsable(votes, request).length < quorum) return granted >= quorum ? "contested" : "held";
   return findGrantTime(votes, request) <= request.startedAt ? "won" : "waiting";
@@ -161,11 +163,21 @@ function findCountTime(vote: Vote, votes: readonly Vote[], request: GrantRequest
 
 /** A node may restart while its grant waits for slower nodes. Nobody reclaims that key, since there is no holder yet. */
 function dropLostGrants(votes: readonly Vote[], request: GrantRequest): readonly Vote[] {
-  const isLost = (vote: Vote, index: number): boolean => {
-    const last = vote.kind === "granted" ? request.lastMarker?.(index) : undefined;
-    return last !== undefined && last.restartedAt > request.startedAt && last.run !== markerOf(vote)?.run;
-  };
-  return votes.some(isLost) ? votes.map((vote, index) => (isLost(vote, index) ? RESTARTED : vote)) : votes;
+  let kept = votes;
+  for (let index = 0; index < votes.length; index += 1) {
+    const vote = votes[index] as Vote;
+    if (vote.kind !== "granted") continue;
+    const last = request.lastMarker?.(index);
+    if (last !== undefined && last.restartedAt > request.startedAt && last.run !== vote.marker?.run)
+      kept = kept.with(index, RESTARTED);
+  }
+  return kept;
+}
+
+function countTrusted(votes: readonly Vote[], request: GrantRequest): number {
+  let trusted = 0;
+  for (const vote of votes) if (vote.kind === "granted" && isTrusted(vote.marker, request)) trusted += 1;
+  return trusted;
 }
 
 /** The nodes without the key that no refusal speaks against. Nodes with one loss ID have lost nothing that another has. */

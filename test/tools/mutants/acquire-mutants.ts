@@ -61,7 +61,7 @@ export const ACQUIRE_MUTANTS: readonly Mutant[] = [
     seenIn: "much like redlock-py, whose quorum counted only the nodes connected",
     edits: [
       ["engine/core/grant.ts", "tally({ granted: free,", "tally({ granted: free + faults,"],
-      ["engine/core/grant.ts", "if (trusted >= quorum", "if (trusted + faults >= quorum"],
+      ["engine/core/grant.ts", "request) >= quorum ||", "request) + faults >= quorum ||"],
     ],
     caughtBy: "a silent majority costs one time limit, and then nothing",
     isSeenBy: RANDOM_FAULTS,

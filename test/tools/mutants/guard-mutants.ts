@@ -39,7 +39,7 @@ export const GUARD_MUTANTS: readonly GuardMutant[] = [
     ["an eviction causes a wait", "Math.max(marker.restartedAt, marker.flushedAt)", "findLossTime(marker)", 82],
     ["a wait lasts the whole TTL", "GRACE_PERIOD_MS), WAIT_MS_MAX)", "GRACE_PERIOD_MS))", 8],
     ["a short TTL waits as a long one", "Math.max(ttlMs, GRACE_PERIOD_MS), ", "", 2],
-    ["a grant outlasts a restart before its quorum", "votes.some(isLost) ?", "false ?", 3855],
+    ["a grant outlasts a restart before its quorum", "if (kept !== votes)", "if (false)", 3855],
     ["old fence counters count", "(marker.hasFences || !isFenced)", "true", 21],
   ]),
   ...mutantsOf("core/lock-watch.ts", [
