@@ -33,7 +33,7 @@ interface PermissionContext {
 }
 
 /** A request before validation. */
-interface RawInput extends Pick<Input, "headers" | "signal"> {
+interface RawInput extends Pick<Input, "signal"> {
   readonly params: unknown;
   readonly query: unknown;
   /** Called only for a permitted request to an endpoint that takes a body. */
@@ -67,7 +67,6 @@ export async function runEndpoint<C extends Context>(
     query: parseInput(endpoint.query ?? NO_QUERY, raw.query, raw.source ?? "query"),
     body:
       endpoint.body && parseInput(endpoint.body, await raw.readBody(), raw.source ?? "body", endpoint.hasSecretBody),
-    headers: raw.headers,
     signal: raw.signal,
   };
   const names = endpoint.changes?.names(input, context) ?? [];
@@ -110,7 +109,7 @@ export type Call = <Name extends keyof Calls>(
 /** @param source what error messages call the input, such as "command" */
 export function createLocalCall(context: ActionContext, source: string): Call {
   return async (name, { params, query = {}, body, signal = new AbortController().signal }) => {
-    const raw = { params, query, readBody: () => body, headers: new Headers(), signal, source };
+    const raw = { params, query, readBody: () => body, signal, source };
     return runEndpoint(findEndpoint(name), raw, context) as ReturnType<Call>;
   };
 }

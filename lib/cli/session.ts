@@ -38,7 +38,7 @@ export interface Session {
   readonly target: string;
   readonly call: Call;
   /** Checks whether the person may use an endpoint, and change these locks. @throws AppError */
-  check(name: keyof Calls, locks: readonly string[]): void;
+  check(name: keyof Calls, locks: readonly string[]): Promise<void>;
   readCluster(): Promise<Cluster>;
   /** A direct session conceals no key, since its user has the nodes' passwords. */
   readLock(resource: string): Promise<LockDetail>;

@@ -47,7 +47,7 @@ function problemOf(url: string): string | null {
   if ("problem" in node) return node.problem;
   const { files } = node;
   try {
-    secureContextOf(files);
+    if (files.cacert ?? files.cert ?? files.key) secureContextOf(files);
     for (const path of [files.password_file, files.sentinel_password_file]) if (path !== undefined) passwordIn(path);
     return null;
   } catch (error) {

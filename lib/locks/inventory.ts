@@ -13,6 +13,7 @@ import {
   type StreamEvents,
 } from "@/lib/contract";
 import { waitAtMost } from "@/lib/engine/core";
+import { batchKeys } from "@/lib/masters";
 import { SharedWork } from "./common/shared-work";
 import { Focus, type KeyTest } from "./diagnose/focus";
 import { Issues, type IssuesNow } from "./diagnose/issues/issues";
@@ -151,11 +152,11 @@ export class Inventory {
   }
 
   /** Reads resources again at once, because the console just acted on them, and publishes the result. */
-  async refresh(resources: readonly string[]): Promise<void> {
+  readonly refresh: (resources: readonly string[]) => Promise<void> = batchKeys(async (resources) => {
     const { mirror, assessor } = this.#parts;
     const kept = resources.filter((resource) => mirror.patterns.keeps(resource, false));
     if (kept.length > 0) await assessor.refresh(kept, true);
-  }
+  });
 
   /** One page of the list, after a short wait for current readings. */
   async list(query: LocksQuery, reader?: Reader): Promise<LockList> {

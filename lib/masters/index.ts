@@ -1,5 +1,6 @@
 // lib/masters: the console's view of a node: reading keys, following changes and releasing other clients' locks.
 
+export { batchKeys } from "./batching";
 export { checkTracking } from "./check-abilities";
 export { type ClientAccess, type ClientCapability, INDEX_ENTRIES_MAX } from "./client-access";
 export { findShard } from "./cluster/find-shard";

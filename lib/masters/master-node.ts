@@ -588,7 +588,8 @@ export class MasterNode extends VotingNode implements Master {
 
   waiters(source: Audience): Promise<WaiterAnswer> {
     return withinLimit(
-      this.#cluster?.readWaiters(source) ?? readWaiters(this.reads, source, this.#sizes),
+      this.#cluster?.readWaiters(source) ??
+        sendTogether(this.reads, () => readWaiters(this.reads, source, this.#sizes)),
       this.limits.readMs,
     );
   }

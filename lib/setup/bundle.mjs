@@ -30,7 +30,8 @@ export async function bundle(root, programs, outDir) {
       copyPublicDir: false,
       minify: false,
       target: "node26",
-      rollupOptions: { input, output: { entryFileNames: "[name].mjs" } },
+      // Without hashes in the names, an upgrade replaces the entries of Node's compile cache instead of adding to them.
+      rollupOptions: { input, output: { entryFileNames: "[name].mjs", chunkFileNames: "assets/[name].js" } },
     },
   });
 }

@@ -21,6 +21,11 @@ export const canRestart: Command = {
     const keepsData = values["keeps-data"] === true;
     const ids = (await session.readCluster()).nodes.map(({ id }) => id);
     if (!ids.includes(node)) throw new UsageError(plain(`Unknown node: ${node}. The nodes are: ${ids.join(", ")}.`));
+    // The check reads the keys itself, and needs no past of a lock that has one token on three or more nodes.
+    session.direct?.cluster.inventory.focusOn(
+      (_client, { fingerprint }, _resource, states) =>
+        states.length < 3 || states.some(({ key }) => key?.fingerprint !== fingerprint),
+    );
     if (!keepsData) await readAllKeys(session, output, signal);
     const query = { node, keepsData: keepsData ? "true" : "false" } as const;
     for (let notedAt = Number.NEGATIVE_INFINITY; ; await sleep(REPEAT_MS)) {

@@ -14,7 +14,6 @@ export const holder: Command = {
     if (token === "") throw new UsageError("The token or client ID is empty.");
     const q = /\s/.test(token) ? `holder:"${token}"` : `holder:${token}`;
     if (session.direct !== null) {
-      // Loaded late, like the session, to keep the help fast.
       const { createHolderTest } = await import("@/lib/locks");
       session.direct.cluster.inventory.focusOn(createHolderTest(searchWords(q)[0]?.value ?? token));
     }

@@ -13,11 +13,12 @@ import {
   nameRedisCluster,
   servesApplications,
 } from "@/lib/contract";
+import { checkTracking } from "@/lib/masters";
 import { type Command, EXIT, type Output, UsageError, type Values } from "../command";
 import { awaitRefusedWrites, NODE_COUNTERS } from "../explanations/rising";
 import { describeNodeServers } from "../output/servers";
 import { plain, printTable } from "../output/text";
-import { probeTracking } from "../sessions/observation";
+import type { Session } from "../session";
 
 const reasonOption = { type: "string", takes: "TEXT", help: "reason, for the audit log" } as const;
 
@@ -155,4 +156,12 @@ function printDone(answer: { readonly outcome: string; readonly reason: string |
   const { outcome, reason } = answer;
   output.answer(answer, () => output.print(reason === null ? outcome : `${outcome}: ${plain(reason)}`));
   return outcome === "refused" ? EXIT.refused : EXIT.done;
+}
+
+/** Only a tracking connection shows whether its buffer is bounded. Its prefix is not meant to match any key. */
+async function probeTracking({ direct }: Session): Promise<void> {
+  const reachable = (direct?.cluster.masters ?? []).filter(
+    (master) => master.status().state !== "down" && !master.status().isBehindProxy,
+  );
+  await Promise.all(reachable.map((master) => checkTracking(master, ["redlock-console:probe"])));
 }

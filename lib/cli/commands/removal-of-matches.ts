@@ -85,7 +85,7 @@ export async function runRemovalOfMatches(verb: RemovalVerb, given: Arguments, s
   checkOptions(given);
   const included = [...DEFAULT_STATUSES, ...parseStatuses(values.include)];
   const reason = values["dry-run"] === true ? null : reasonOf(values);
-  session.check(`POST /locks/bulk/${verb}`, []);
+  await session.check(`POST /locks/bulk/${verb}`, []);
   const send = createSender(verb, given, session);
 
   await readAllKeys(session, output, signal);

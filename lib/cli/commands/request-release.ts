@@ -20,7 +20,7 @@ export const requestRelease: Command = {
     const resource = resourceOf(words[0]);
     const reason = reasonOf(values);
     const waitMs = durationOf("wait", values.wait, WAIT_MS);
-    session.check("POST /locks/{id}/request-release", [resource]);
+    await session.check("POST /locks/{id}/request-release", [resource]);
     const fingerprint = await holderOf(values, { resource, output }, session);
     if (values.yes !== true) {
       if (!output.isTerminal) throw new UsageError("Nothing was done. Without a terminal, add --holder ID --yes.");

@@ -29,7 +29,7 @@ export async function applyRules(
 ): Promise<number> {
   const wanted = readRules(file);
   const dryRun = values["dry-run"] === true;
-  if (!dryRun) session.check("POST /rules", []);
+  if (!dryRun) await session.check("POST /rules", []);
   const { rules, warning } = await session.call("GET /rules", {});
   if (warning !== null) {
     output.note(`Nothing was done. ${warning}`);

@@ -37,7 +37,7 @@ export const rules: Command = {
 };
 
 async function addRule(pattern: string, { values, output, signal }: Arguments, session: Session): Promise<number> {
-  session.check("POST /rules", []);
+  await session.check("POST /rules", []);
   const kind = values["not-locks"] === true ? "not_locks" : "locks";
   const hold = values["expected-hold"];
   const expectedHoldMs = hold === undefined ? null : durationOf("expected-hold", hold, 0);

@@ -1,4 +1,5 @@
 import { setTimeout as sleep } from "node:timers/promises";
+import { acquireForRun, releaseOwnLock } from "@/lib/api/actions";
 import type { Lock, RedlockEngine } from "@/lib/engine/core";
 import { type Command, EXIT, UsageError, type Values } from "../command";
 import { warnOfHolders } from "../explanations/acquire-warning";
@@ -33,15 +34,13 @@ export const run: Command = {
     }
     const context = requireDirect(session);
     const resource = resourceOf(values.lock);
-    session.check("POST /locks", [resource]);
+    await session.check("POST /locks", [resource]);
     const ttlMs = durationOf("ttl", values.ttl, TTL_MS);
     const waitMs = durationOf("wait", values.wait, 0);
     const outageExitCode = parseOutageExitCode(values["outage-exit-code"]);
     const { intent } = values;
     if (intent !== undefined && intent !== "leader") throw new UsageError('--intent must be "leader".');
     const label = String(values.label ?? program);
-    // Loaded late, like the session, to keep the help fast.
-    const { acquireForRun, releaseOwnLock } = await import("@/lib/api/actions");
     await warnOfHolders(session, [resource], waitMs, output);
     const runner = new ProgramRunner(durationOf("grace", values.grace, GRACE_MS), output);
     const refuse = (reason: string, code: number = EXIT.notStarted): number => {

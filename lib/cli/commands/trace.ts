@@ -77,14 +77,14 @@ export const trace: Command = {
     if (untilHolder && resource === null) throw new UsageError("--until-holder needs a NAME.");
     if (values.value === true && resource === null) throw new UsageError("--value needs a NAME.");
     const before = resource === null ? null : await session.readLock(resource);
-    const showsShortValues = before !== null && showsValueByDefault(before, values, session);
+    const showsShortValues = before !== null && (await showsValueByDefault(before, values, session));
     const showValues = values.value === true || showsShortValues;
     const traceMs = before?.traceMs ?? TRACE_MS_DEFAULT;
     const durationMs = durationOf("duration", values.duration, untilHolder ? TRACE_MS_MAX : traceMs);
     if (durationMs < 1 || durationMs > TRACE_MS_MAX)
       throw new UsageError(`--duration must be between 1ms and ${time(TRACE_MS_MAX)}.`);
-    if (resource === null) session.check("POST /trace", []);
-    else session.check("POST /locks/{id}/trace", [resource]);
+    if (resource === null) await session.check("POST /trace", []);
+    else await session.check("POST /locks/{id}/trace", [resource]);
     output.note(COST);
     const { warnings, nodes, downNodes, obstacle } = await session.call("GET /trace", { signal });
     const wantsAll = resource !== null && nodes.length > 1 && node === undefined && (isForced || !untilHolder);

@@ -158,7 +158,7 @@ async function wordValue(
     return { row, lines: row === null ? describeValue(value) : [] };
   }
   if (values["no-value"] === true || lock.nodes.every(({ type }) => type === null)) return { lines: [] };
-  if (session.direct !== null && lock.facts && mayReadValue(lock.resource, session))
+  if (session.direct !== null && lock.facts && (await mayReadValue(lock.resource, session)))
     return { row: `${lock.facts.value.text}; --value prints it`, lines: [] };
   return { lines: await describeValueCommand(lock, session) };
 }

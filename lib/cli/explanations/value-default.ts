@@ -17,11 +17,11 @@ export const NO_VALUE_OPTION = { "no-value": { type: "boolean", help: "never pri
  *
  * @throws UsageError if both options are given
  */
-export function showsValueByDefault(
+export async function showsValueByDefault(
   { resource, certainty, rule, dataWarning }: Pick<LockDetail, "resource" | "certainty" | "rule" | "dataWarning">,
   values: Values,
   session: Session,
-): boolean {
+): Promise<boolean> {
   if (values.value && values["no-value"]) throw new UsageError("Give either --value or --no-value.");
   if (session.direct === null || values.json || values.value || values["no-value"]) return false;
   if (hasCredentialWord(resource) || rule?.kind === "not_locks") return false;
@@ -31,11 +31,11 @@ export function showsValueByDefault(
 }
 
 /** Whether the person's role and the cluster's key patterns let a direct command read this value. */
-export function mayReadValue(resource: string, session: Session): boolean {
+export async function mayReadValue(resource: string, session: Session): Promise<boolean> {
   const isRead = session.direct?.cluster.patternsRead.some((pattern) => globMatcher(pattern)(resource)) ?? true;
   return (
     isRead &&
-    findPermissionRefusal(session, "POST /locks/{id}/value", []) === null &&
+    (await findPermissionRefusal(session, "POST /locks/{id}/value", [])) === null &&
     maySeeKey(session.rights, resource)
   );
 }

@@ -17,7 +17,7 @@ export async function readShownValue(
   values: Values,
   session: Session,
 ): Promise<KeyValue | undefined> {
-  const isDefault = showsValueByDefault(lock, values, session);
+  const isDefault = await showsValueByDefault(lock, values, session);
   if (lock.nodes.every(({ type }) => type === null)) return undefined;
   if (!isDefault) return values.value === true ? readOwnValue(lock, session) : undefined;
   // No failure may cost the diagnosis.

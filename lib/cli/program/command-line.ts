@@ -46,7 +46,7 @@ export async function main(args: readonly string[], host: Host): Promise<number>
 }
 
 async function dispatch(args: readonly string[], host: Host): Promise<number> {
-  const request = parseArguments(args);
+  const request = await parseArguments(args);
   if (host.installed) {
     const { platform, env } = process;
     setLauncherDefaults({

@@ -9,7 +9,7 @@ import {
   type SettingValues,
   UsageError,
 } from "../command";
-import { COMMANDS } from "./commands";
+import { COMMANDS, type Commands, loadCommands } from "./commands";
 import { completionScript } from "./completion";
 import { OVERVIEW } from "./overview";
 
@@ -98,7 +98,7 @@ export const PARSER_COMMANDS = {
   help: { takes: "[COMMAND | settings]", summary: "Print the help of a command, or list the settings." },
 };
 
-function createProgram(): Commander {
+function createProgram(loaded: Commands): Commander {
   const program = new Program("redlock-console")
     .usage("[COMMAND] [OPTIONS]")
     .enablePositionalOptions()
@@ -109,20 +109,24 @@ function createProgram(): Commander {
     .configureHelp({ helpWidth: HELP_COLUMNS, optionTerm: ({ flags }) => flags.replace(" [=", "[=") })
     .option("-v, --version", "print the version");
   addOptions(program, COMMON_OPTIONS);
-  const commands: Record<string, Pick<Command, "takes" | "summary" | "options">> = {
-    ...COMMANDS,
-    ...PARSER_COMMANDS,
-  };
+  const commands: Record<string, Pick<Command, "takes" | "summary" | "options">> = { ...loaded, ...PARSER_COMMANDS };
   for (const [name, { takes = "[OPTIONS]", summary, options }] of Object.entries(commands))
     addOptions(program.command(name).usage(takes).description(summary), { ...options, ...COMMON_OPTIONS });
   return program;
 }
 
 /** Parses the arguments after `redlock-console`, without side effects. */
-export function parseArguments(argv: readonly string[]): ParsedArguments {
+export async function parseArguments(argv: readonly string[]): Promise<ParsedArguments> {
+  const parsed = parseWith(await loadCommands(argv), argv);
+  // The message for a mistake may name any command or option.
+  const needsAll = parsed.kind === "invalid" || argv.includes("completion");
+  return needsAll ? parseWith(await loadCommands(Object.keys(COMMANDS)), argv) : parsed;
+}
+
+function parseWith(commands: Commands, argv: readonly string[]): ParsedArguments {
   const end = argv.includes("--") ? argv.indexOf("--") : argv.length;
   const args = argv.slice(0, end);
-  const program = createProgram();
+  const program = createProgram(commands);
   // One record for the program and its commands, so that a flag means the same before and after the command name.
   const values: Record<string, string | true> = {};
   let selected = program;
@@ -135,7 +139,7 @@ export function parseArguments(argv: readonly string[]): ParsedArguments {
   }
   try {
     program.parse(args, { from: "user" });
-    return createRequest(selected, values, argv.slice(end + 1));
+    return createRequest(selected, commands[selected.name()], values, argv.slice(end + 1));
   } catch (error) {
     if (!(error instanceof UsageError || error instanceof CommanderError)) throw error;
     const name = args.find((arg) => program.commands.some((command) => command.name() === arg));
@@ -160,7 +164,12 @@ function recordOption(values: Record<string, string | true>, name: string, value
   values[name] = value ?? true;
 }
 
-function createRequest(parser: Commander, values: Arguments["values"], rest: readonly string[]): ParsedArguments {
+function createRequest(
+  parser: Commander,
+  command: Commands[string] | undefined,
+  values: Arguments["values"],
+  rest: readonly string[],
+): ParsedArguments {
   const program = parser.parent ?? parser;
   const name = parser.name();
   const words = parser.args;
@@ -177,7 +186,6 @@ function createRequest(parser: Commander, values: Arguments["values"], rest: rea
   if (values.version) return { kind: "version" };
   if (name === "completion") return { kind: "print", text: completionScript(program, words[0]) };
 
-  const command = COMMANDS[name];
   // A command's own option hides the setting: `--token` of `extend` and `release` is the lock's token.
   const flags = FLAGS.filter((flag) => values[flag.name] !== undefined && !command?.options?.[flag.name]);
   const settings = Object.fromEntries(flags.map((flag) => [flag.variable, String(values[flag.name])]));

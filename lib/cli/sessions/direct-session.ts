@@ -109,7 +109,7 @@ export function sessionOf(context: Runtime, person: Person | null): DirectSessio
     direct: context,
     rights: context.caller.person,
     target: cluster.masters.map(formatPlace).join(", ") + (clusterId === null ? "" : ` (cluster ${clusterId})`),
-    check(name, locks) {
+    async check(name, locks) {
       const endpoint = findEndpoint(name);
       checkToken(endpoint);
       checkPermission(endpoint, context);

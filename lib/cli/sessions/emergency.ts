@@ -9,7 +9,7 @@ export function createEmergencyCall(session: Session): Session["call"] {
   return async (name, sent) => {
     const { createLocalCall } = await import("@/lib/api/run-endpoint");
     const context = requireDirect(session);
-    session.check(name, []);
+    await session.check(name, []);
     return createLocalCall({ ...context, caller: { ...context.caller, isEmergency: true } }, "command")(name, sent);
   };
 }

@@ -18,8 +18,7 @@ import {
   spelledValues,
   VERDICTS,
 } from "@/lib/contract";
-import { ABSENT_MS, describeConnection, type Inventory } from "@/lib/locks";
-import { checkTracking } from "@/lib/masters";
+import type { Inventory } from "@/lib/locks";
 import type { Arguments, Output } from "../command";
 import { reportGaps } from "../output/gaps";
 import type { Session } from "../session";
@@ -77,6 +76,7 @@ export async function observeLock(
   }
   const [traced = lock] = await addTracedHolders([lock], session);
   if (traced.holder?.connection && !lock.holder?.connection) {
+    const { describeConnection } = await import("@/lib/locks");
     const holder = { text: describeConnection(traced.holder.connection, lock.readAt), isKnown: true };
     lock = { ...traced, unknownHolder: undefined, facts: lock.facts && { ...lock.facts, holder } };
   }
@@ -104,17 +104,10 @@ export function listClientNotes({ direct }: Session): readonly string[] {
   return direct?.cluster.inventory.clients.listNotes() ?? [];
 }
 
-/** Only a tracking connection shows whether its buffer is bounded. Its prefix is not meant to match any key. */
-export async function probeTracking({ direct }: Session): Promise<void> {
-  const reachable = (direct?.cluster.masters ?? []).filter(
-    (master) => master.status().state !== "down" && !master.status().isBehindProxy,
-  );
-  await Promise.all(reachable.map((master) => checkTracking(master, ["redlock-console:probe"])));
-}
-
 const READ_MS_MAX = 60_000;
 const WATCH_MS_MAX = 15_000;
 const WATCH_STEP_MS = 500;
+const READ_STEP_MS = 25;
 
 /** Scans all keys, unless that has been done. */
 export async function readAllKeys({ direct }: Session, output: Output, signal: AbortSignal): Promise<void> {
@@ -124,7 +117,7 @@ export async function readAllKeys({ direct }: Session, output: Output, signal: A
   await inventory.start();
   const hasFault = (node: string): boolean => status().nodes.some(({ id, faults }) => id === node && faults.length > 0);
   const until = performance.now() + READ_MS_MAX;
-  while (performance.now() < until && !signal.aborted) {
+  for (let notedAt = performance.now(); performance.now() < until && !signal.aborted; await sleep(READ_STEP_MS)) {
     const { nodes, unjudged = 0, failure } = inventory.progress.scan();
     const running = nodes
       // With any other problem the scan has ended or cannot begin, and waiting would not find the missing keys.
@@ -134,9 +127,10 @@ export async function readAllKeys({ direct }: Session, output: Output, signal: A
       // The other shards of a Redis Cluster have been scanned, and the missing one may never return.
       .filter(({ node, problem, progress }) => !(problem === "unreachable" && progress === null && hasFault(node)));
     if (running.length === 0 && (unjudged === 0 || failure !== undefined)) return;
+    if (performance.now() - notedAt < WATCH_STEP_MS) continue;
+    notedAt = performance.now();
     const shown = running.map(({ node, progress }) => `${node} ${Math.round(100 * (progress ?? 0))}%`);
     output.note(running.length > 0 ? `Scanning keys: ${shown.join(", ")}` : `Evaluating locks: ${unjudged} left`);
-    await sleep(WATCH_STEP_MS);
   }
 }
 
@@ -144,6 +138,7 @@ export async function readAllKeys({ direct }: Session, output: Output, signal: A
 export async function watchHolders({ direct }: Session, output: Output, signal: AbortSignal): Promise<void> {
   if (direct === null) return;
   const { inventory } = direct.cluster;
+  const { ABSENT_MS } = await import("@/lib/locks");
   const deadline = performance.now() + WATCH_MS_MAX;
   for (let step = 0; !signal.aborted; step += 1) {
     const { readAt } = await inventory.listClients();

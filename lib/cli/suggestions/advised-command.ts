@@ -107,7 +107,8 @@ export async function describeValueCommand(lock: LockDetail, session: Session): 
       ? cluster?.showsValues
       : session.direct.cluster.patternsRead.some((pattern) => globMatcher(pattern)(resource));
   const isPermitted =
-    findPermissionRefusal(session, "POST /locks/{id}/value", []) === null && maySeeKey(session.rights, resource);
+    (await findPermissionRefusal(session, "POST /locks/{id}/value", [])) === null &&
+    maySeeKey(session.rights, resource);
   if (isShown && isPermitted)
     return [`To read its value: ${session.formatCommand(["show", lockWord(resource), "--value"])}`];
   const reading = findKeyReading(lock);

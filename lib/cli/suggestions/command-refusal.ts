@@ -5,13 +5,13 @@ import { AppError } from "@/lib/contract";
 import type { Session } from "../session";
 
 /** Why the person may not use an endpoint for these locks; null if nothing is known against it. */
-export function findPermissionRefusal(
+export async function findPermissionRefusal(
   session: Session,
   endpoint: keyof Calls,
   locks: readonly string[],
-): string | null {
+): Promise<string | null> {
   try {
-    session.check(endpoint, locks);
+    await session.check(endpoint, locks);
     return null;
   } catch (error) {
     if (AppError.is(error)) return error.message;
@@ -25,7 +25,7 @@ export async function findChangeRefusal(
   endpoint: keyof Calls,
   locks: readonly string[],
 ): Promise<string | null> {
-  const refusal = findPermissionRefusal(session, endpoint, locks);
+  const refusal = await findPermissionRefusal(session, endpoint, locks);
   if (refusal !== null || session.direct !== null) return refusal;
   // No failure may cost the answer that the suggestion belongs to.
   const cluster = await session.readCluster().catch(() => null);

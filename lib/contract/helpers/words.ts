@@ -21,12 +21,9 @@ export function messageOf(error: unknown): string {
   return error instanceof Error ? error.message : String(error);
 }
 
-/** British English has no comma before "and". */
-const AND_LIST = new Intl.ListFormat("en-GB");
-
-/** Such as "a, b and c". */
+/** Such as "a, b and c". `Intl.ListFormat` would delay each command by loading its locale data. */
 export function joinWithAnd(items: readonly string[]): string {
-  return AND_LIST.format(items);
+  return items.length < 2 ? items.join("") : `${items.slice(0, -1).join(", ")} and ${items.at(-1)}`;
 }
 
 export function alignCells(lines: readonly (readonly string[])[], widths: readonly number[]): string[] {

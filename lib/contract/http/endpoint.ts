@@ -14,7 +14,6 @@ export interface Input<Params = unknown, Query = Record<string, unknown>, Body =
   readonly params: Params;
   readonly query: Query;
   readonly body: Body;
-  readonly headers: Headers;
   /** Aborts when the client closes its connection. */
   readonly signal: AbortSignal;
 }

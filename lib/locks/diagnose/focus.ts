@@ -5,7 +5,12 @@ import type { KeyState, NodeKeyState } from "../observe/mirror/key-state";
 import { isKeyOf } from "./rows/row";
 
 /** Whether a command asks about the lock that has this key. */
-export type KeyTest = (client: HolderClient | null, key: KeyState, resource: string) => boolean;
+export type KeyTest = (
+  client: HolderClient | null,
+  key: KeyState,
+  resource: string,
+  states: readonly NodeKeyState[],
+) => boolean;
 
 /** Passes every key whose lock the search `holder:TEXT` can find. */
 export function createHolderTest(text: string): KeyTest {
@@ -42,7 +47,7 @@ export class Focus {
       if (key === null) return false;
       const client = this.#clients.findClient(key.fingerprint, states);
       const mayNameClient = client === null && Boolean(key.clientTag);
-      return mayNameClient || this.#isAsked(client, key, resource);
+      return mayNameClient || this.#isAsked(client, key, resource, states);
     };
     return this.#reported.has(resource) || states.some(isNeeded);
   }

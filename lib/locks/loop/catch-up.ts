@@ -1,4 +1,5 @@
 import { waitAtMost } from "@/lib/engine/core";
+import { batchKeys } from "@/lib/masters";
 import type { SharedWork } from "../common/shared-work";
 import type { ViewContext } from "../observe/context";
 import type { Freshness } from "../query/freshness";
@@ -34,10 +35,11 @@ export class CatchUp implements Freshness {
     this.#parts.pace.noteActivity();
   }
 
-  publish(resource: string): void {
+  readonly publish: Freshness["publish"] = batchKeys(async (resources) => {
     const { mirror, publisher } = this.#parts;
-    if (this.isOpen && mirror.patterns.keeps(resource, false)) publisher.publish([resource]);
-  }
+    const kept = resources.filter((resource) => mirror.patterns.keeps(resource, false));
+    if (this.isOpen && kept.length > 0) publisher.publish(kept);
+  });
 
   /**
    * Reads and assesses the pending changes for a request, waiting at most `SETTLE_MS_MAX`. The wait ends early if many

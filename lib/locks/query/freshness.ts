@@ -17,8 +17,8 @@ export interface Freshness {
    * @returns the context afterwards, which is the same for all callers that waited together
    */
   freshen(): Promise<ViewContext>;
-  /** Assesses one lock from the mirror, and tells the open pages. */
-  publish(resource: string): void;
+  /** Assesses locks from the mirror, together with those of concurrent callers, and tells the open pages. */
+  publish(resources: readonly string[]): Promise<void>;
   /** Polls the engine's clients, unless that was just done. */
   catchUpOnClients(): Promise<void>;
   /** For a CLI command: reads the locks' wait queues and the servers' connections. */

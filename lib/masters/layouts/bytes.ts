@@ -4,6 +4,7 @@ import { bytesOfKey, keyFromBytes, toLatin1 } from "@/lib/engine/core";
 export type Bytes = string;
 
 export function bytesOf(key: string): Bytes {
+  if (/^[ -~]*$/.test(key)) return key;
   const bytes = bytesOfKey(key) ?? new TextEncoder().encode(key);
   return toLatin1(bytes);
 }

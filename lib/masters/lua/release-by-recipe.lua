@@ -24,10 +24,11 @@
 -- At most this many waiters are notified. Their clients notify the others.
 local WOKEN_MAX = 1000
 
+local ownType = keyType(KEYS[1])
+
 local expect = {
-  value = function(it) return keyType(it.key) == 'string' and holds(it.key, it.value) end,
-  element = function(it)
-    local kind = keyType(it.key)
+  value = function(it, kind) return kind == 'string' and holds(it.key, it.value) end,
+  element = function(it, kind)
     if kind == 'zset' then return redis.call('ZSCORE', it.key, it.element) ~= false end
     if kind == 'set' then return redis.call('SISMEMBER', it.key, it.element) == 1 end
     if kind ~= 'hash' then return false end
@@ -70,7 +71,7 @@ local act = {
   end
 }
 
-if keyType(KEYS[1]) == 'none' then return 2 end
+if ownType == 'none' then return 2 end
 local recipe, entry = { expects = {}, steps = {} }, nil
 for index = 2, #ARGV, 2 do
   local name, value = ARGV[index], ARGV[index + 1]
@@ -82,7 +83,7 @@ for index = 2, #ARGV, 2 do
   end
 end
 for _, it in ipairs(recipe.expects) do
-  if not expect[it.kind](it) then return 1 end
+  if not expect[it.kind](it, it.key == KEYS[1] and ownType or keyType(it.key)) then return 1 end
 end
 if ARGV[1] ~= 'any' and not expiresAtOneOf(KEYS[1], ARGV[1]) then return 1 end
 local reply = { 0 }

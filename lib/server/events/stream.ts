@@ -37,7 +37,7 @@ const events = endpoint("GET /events", {
     "Follow locks, nodes, actions and incidents as server-sent events; `limit` restricts the stream to one page of locks, and `with` adds issues, families, the review of possible locks or alerts",
   query: eventsQuerySchema,
   answer: null,
-  async run({ query, headers }, context: HttpContext) {
+  async run({ query }, context: HttpContext) {
     const { clock, events, inventory, status } = context.cluster;
     const { with: topics = [], families, figures, ...asked } = query;
     const view = { ...asked, watch: asked.watch.map((name) => inventory.names.unmask(name)) };
@@ -57,7 +57,7 @@ const events = endpoint("GET /events", {
         if (visible !== null) writer.send(visible);
       };
       // What happens before the snapshot is sent follows it.
-      let backlog: StreamEvent[] | null = [...events.since(lastIdOf(headers))];
+      let backlog: StreamEvent[] | null = [...events.since(lastIdOf(context.request.headers))];
       const unsubscribe = events.subscribe((event) => {
         if (event.name === "locks" && limit !== undefined) return;
         if (backlog === null) send(event);

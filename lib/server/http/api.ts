@@ -125,7 +125,7 @@ async function runMatch(matches: readonly Match[], context: SessionContext): Pro
       return body;
     };
     if (endpoint.isFor?.(await readBody()) === false) continue;
-    const raw = { params, query: queryOf(request), readBody, headers: request.headers, signal: request.signal };
+    const raw = { params, query: queryOf(request), readBody, signal: request.signal };
     const isStreamHead = endpoint.answer === null && request.method === "HEAD";
     return runEndpoint(isStreamHead ? { ...endpoint, run: async () => streamHead() } : endpoint, raw, context);
   }

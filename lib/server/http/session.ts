@@ -62,12 +62,9 @@ const logOut = endpoint("DELETE /session", {
     .string()
     .nullable()
     .describe("URL to open to log out at the single sign-on provider too; null if there is none."),
-  async run(
-    { headers },
-    { console: { access, accessLog, config }, caller: { person }, request, reply }: SessionContext,
-  ) {
-    const idToken = access.readIdToken(headers);
-    if (await access.logOut(headers))
+  async run(_input, { console: { access, accessLog, config }, caller: { person }, request, reply }: SessionContext) {
+    const idToken = access.readIdToken(request.headers);
+    if (await access.logOut(request.headers))
       accessLog.log("logout", { name: person.name, address: clientOf(request).address });
     else if (access.hasLogin && person.name === null) throw new AppError("unauthenticated", "You are not logged in.");
     reply.append("set-cookie", setCookie(SESSION_COOKIE, "", 0, cookiePlace(request, config)));

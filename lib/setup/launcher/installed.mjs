@@ -1,9 +1,10 @@
 import { readFileSync } from "node:fs";
+import { enableCompileCache } from "node:module";
 import { join } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
 import { PLACEHOLDER } from "../build-path.mjs";
+import { cacheRoot } from "../cache.mjs";
 import { endWithSignals } from "../children.mjs";
-import { ensureEmbeddedServer } from "../programs/ensure.mjs";
 import { printError, surviveClosedOutput } from "../sentences.mjs";
 import { findCliProgram } from "./program.mjs";
 
@@ -25,6 +26,8 @@ export async function launch(words) {
   process.env.NODE_ENV = "production";
   globalThis.__redlockPrograms = ROOT;
   endWithNpm();
+  // Not Node's default, the temporary folder, where other users could plant code. If it cannot be written, none is used.
+  enableCompileCache(`${cacheRoot()}/compiled`);
   try {
     const { main } = await import(pathToFileURL(COMMANDS).href);
     process.exit(await main(words, { root: ROOT, installed: true, program: findCliProgram(), dev: false, prepare }));
@@ -49,6 +52,7 @@ function endWithNpm() {
 /** @param {{ nodes: unknown, clusters: unknown, basePath: string }} settings */
 async function prepare(settings) {
   const leaveSignals = endWithSignals();
+  const { ensureEmbeddedServer } = await import("../programs/ensure.mjs");
   await ensureEmbeddedServer(settings, findCliProgram());
   leaveSignals();
   // Otherwise Next would need next.config.js, and the tools that read it.

@@ -33,7 +33,6 @@ export function copyConsole(root, target) {
   loadByName(readdirSync(join(root, LINKS)), join(target, ".next/server"));
   copy(".next/static", ".next/static");
   for (const program of PROGRAMS) copy(program, program);
-  copy("lib/setup", "lib/setup", (path) => path !== "/lib/setup/package");
   hideFolder(join(target, ".next/required-server-files.json"), root);
 }
 

@@ -1,6 +1,6 @@
 // `npm run package`, and `npm install` of the repository's address.
 
-import { copyFileSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { copyFileSync, cpSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { bundleCli } from "../bundle.mjs";
 import { runNpm } from "../dependencies.mjs";
@@ -24,9 +24,8 @@ export function makeDist(root) {
     rmSync(dist, { recursive: true, force: true });
     mkdirSync(join(dist, "engine"), { recursive: true });
     copyConsole(root, join(dist, "console"));
-    await bundleCli(root, join(dist, "console/commands"));
+    await makeCommandLine(root, join(dist, "console"), project.version);
     await bundleEngine(root, join(dist, "engine"));
-    writeJson(join(dist, "console/package.json"), { private: true, type: "module", version: project.version });
     writeJson(join(dist, "package.json"), consoleManifest(project));
     writeJson(join(dist, "engine/package.json"), engineManifest(project));
     writeFileSync(join(dist, "THIRD-PARTY-LICENSES"), thirdPartyLicenses(root, join(dist, "console")));
@@ -34,6 +33,14 @@ export function makeDist(root) {
     copyManuals(root, dist);
     copyEngineManual(root, join(dist, "engine"));
   });
+}
+
+/** Adds the launcher and the commands to the packed console in `target`. They need no built pages. */
+export async function makeCommandLine(root, target, version) {
+  const filter = (path) => path !== join(root, "lib/setup/package");
+  cpSync(join(root, "lib/setup"), join(target, "lib/setup"), { recursive: true, filter });
+  await bundleCli(root, join(target, "commands"));
+  writeJson(join(target, "package.json"), { private: true, type: "module", version });
 }
 
 /**

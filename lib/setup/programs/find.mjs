@@ -3,8 +3,8 @@
 
 import { spawnSync } from "node:child_process";
 import { existsSync, readdirSync } from "node:fs";
-import { homedir } from "node:os";
 import { dirname } from "node:path";
+import { cacheRoot, home } from "../cache.mjs";
 import { SetupError } from "../sentences.mjs";
 import { ALL_PROGRAMS, PROGRAMS } from "./table.mjs";
 
@@ -14,16 +14,7 @@ const CHECK_TIMEOUT_MS = 30_000;
 
 /** @returns {string} has one folder per program, which is complete once it contains `bin` */
 export function cacheFolder() {
-  const named = process.env.XDG_CACHE_HOME;
-  return `${named?.startsWith("/") ? named : `${home()}/.cache`}/redlock-console/programs-${process.arch}`;
-}
-
-function home() {
-  try {
-    return homedir();
-  } catch {
-    return ""; // A container's user may have none.
-  }
+  return `${cacheRoot()}/programs-${process.arch}`;
 }
 
 /** @returns {string[]} the folders of the PATH, then those of the downloaded programs */

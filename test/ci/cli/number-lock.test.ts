@@ -29,7 +29,10 @@ async function openSession(role: Role): Promise<Session> {
 async function paste(line: string, session: Session): Promise<number> {
   const script = `printf '%s\\n' ${line.slice(line.search(/ (rules|force-expire) /))}`;
   const answers = line.includes(" force-expire ") ? ["--is-lock", "--expiry=any", "--yes"] : ["--yes"];
-  const request = parseArguments([...execFileSync("sh", ["-c", script]).toString().trim().split("\n"), ...answers]);
+  const request = await parseArguments([
+    ...execFileSync("sh", ["-c", script]).toString().trim().split("\n"),
+    ...answers,
+  ]);
   if (request.kind !== "command" || !("run" in request.command)) throw new Error(`Not a command: ${line}`);
   return request.command.run({ ...request, output: SILENT, signal: new AbortController().signal }, session);
 }

@@ -10,7 +10,7 @@ describe("in the last release", () => {
     expect(JSON.parse(result)).toMatchObject({ errors: [], config });
   });
 
-  test.each(listExpected("serve-flags"))("$flag sets $variable", ({ flag, takesValue, variable }) => {
-    expect(parseArguments(takesValue ? [flag, "1"] : [flag])).toMatchObject({ settings: { [variable]: "1" } });
+  test.each(listExpected("serve-flags"))("$flag sets $variable", async ({ flag, takesValue, variable }) => {
+    expect(await parseArguments(takesValue ? [flag, "1"] : [flag])).toMatchObject({ settings: { [variable]: "1" } });
   });
 });

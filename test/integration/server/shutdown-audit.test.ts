@@ -21,7 +21,7 @@ test("shutdown records the release of a kept-alive lock, even with an unresponsi
     REDLOCK_DATA_DIR: dataDir,
   });
   const runtime = await openAsAdmin(config);
-  const request = { params: {}, query: {}, headers: new Headers(), signal: new AbortController().signal };
+  const request = { params: {}, query: {}, signal: new AbortController().signal };
   for (const resource of ["kept", "plain"]) {
     const body = { resources: [resource], ttlMs: 60_000, waitMs: 0, fencing: false, keepAlive: resource === "kept" };
     await acquire.run({ ...request, body }, runtime);

@@ -47,12 +47,12 @@ test.each([
   ["LOCK_SSH_KEY", false],
   ["lock:master-key", false],
   ["lock:jwks", false],
-])("a direct command prints the value of %s unasked: %s", (resource, isShown) => {
+])("a direct command prints the value of %s unasked: %s", async (resource, isShown) => {
   const rights = { role: "admin", patterns: null, clusters: null };
   const session = {
     rights,
     check: () => undefined,
     direct: { cluster: { patternsRead: ["*"] } },
   } as unknown as Session;
-  expect(showsValueByDefault({ resource, certainty: "confirmed", rule: null }, {}, session)).toBe(isShown);
+  expect(await showsValueByDefault({ resource, certainty: "confirmed", rule: null }, {}, session)).toBe(isShown);
 });

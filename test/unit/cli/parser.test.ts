@@ -5,13 +5,13 @@ import { FLAGS } from "@/lib/config";
 
 const parse = (line: string) => parseArguments(line.split(" "));
 
-test("every setting of the console is a flag without a command, before it and after it", () => {
+test("every setting of the console is a flag without a command, before it and after it", async () => {
   const own = FLAGS.filter(({ name }) => name !== "url");
   const flags = own.map(({ name, value }) => (value ? `--${name} 1` : `--${name}`)).join(" ");
   const settings = Object.fromEntries(own.map(({ variable }) => [variable, "1"]));
-  expect(parse(flags)).toEqual({ kind: "serve", settings });
+  expect(await parse(flags)).toEqual({ kind: "serve", settings });
   for (const line of [`${flags} backup file`, `backup ${flags} file`])
-    expect(parse(line)).toMatchObject({ name: "backup", words: ["file"], settings });
+    expect(await parse(line)).toMatchObject({ name: "backup", words: ["file"], settings });
 });
 
 test.each([
@@ -25,14 +25,18 @@ test.each([
   ["--port 1 -h", { kind: "print" }],
   ["help run", { text: expect.stringContaining("--grace") }],
   ["-v", { kind: "version" }],
-])("parses %s", (line, request) => expect(parse(line)).toMatchObject(request));
+])("parses %s", async (line, request) => expect(await parse(line)).toMatchObject(request));
 
-test("bootstrap is not confirmed by default", () => expect(parse("bootstrap")).toHaveProperty("values", {}));
+test("bootstrap is not confirmed by default", async () =>
+  expect(await parse("bootstrap")).toHaveProperty("values", {}));
 
-test.each(["release a --token -", "--token - extend a"])("%s passes the lock's token, not the API token", (line) => {
-  expect(parse(line)).toHaveProperty("settings", {});
-  expect(parse(line)).toHaveProperty("values", { token: "-" });
-});
+test.each(["release a --token -", "--token - extend a"])(
+  "%s passes the lock's token, not the API token",
+  async (line) => {
+    expect(await parse(line)).toHaveProperty("settings", {});
+    expect(await parse(line)).toHaveProperty("values", { token: "-" });
+  },
+);
 
 test.each([
   ["--prot=SECRET", 1, "Did you mean --port?"],
@@ -54,24 +58,23 @@ test.each([
   ["--ttl 1s acquire a", 2, "must follow"],
   ["revoke a --yes=no", 2, "Invalid use of --yes"],
   ["revoke a --yes --reason --dry-run", 2, "--reason needs a value"],
-])("refuses %s with exit code %i, without repeating values", (line, exitCode, message) => {
-  const result = parse(line);
+])("refuses %s with exit code %i, without repeating values", async (line, exitCode, message) => {
+  const result = await parse(line);
   expect(result).toEqual({ kind: "invalid", exitCode, message: expect.stringContaining(message) });
   expect(JSON.stringify(result)).not.toContain("SECRET");
 });
 
-test("the help names the variable of every setting", () => {
-  const help = JSON.stringify(parse("help settings"));
+test("the help names the variable of every setting", async () => {
+  const help = JSON.stringify(await parse("help settings"));
   expect(FLAGS.filter(({ variable }) => !help.includes(`(${variable})`))).toEqual([]);
 });
 
-test("the help names every command on one screen, and every help fits 100 columns", () => {
-  const read = (line: string) => (parse(line) as { text: string }).text;
-  expect(read("--help").split("\n").length).toBeLessThanOrEqual(40);
-  const listed = read("--help").match(/(?<=^ {2}(?:[\w-]+, )*)[\w-]+/gm);
+test("the help names every command on one screen, and every help fits 100 columns", async () => {
+  const read = async (line: string) => ((await parse(line)) as { text: string }).text;
+  expect((await read("--help")).split("\n").length).toBeLessThanOrEqual(40);
+  const listed = (await read("--help")).match(/(?<=^ {2}(?:[\w-]+, )*)[\w-]+/gm);
   expect(listed).toEqual(expect.arrayContaining(Object.keys(COMMANDS)));
-  const lines = ["--help", "help settings", ...Object.keys(COMMANDS).map((name) => `help ${name}`)].flatMap((line) =>
-    read(line).split("\n"),
-  );
+  const topics = ["--help", "help settings", ...Object.keys(COMMANDS).map((name) => `help ${name}`)];
+  const lines = (await Promise.all(topics.map(read))).flatMap((text) => text.split("\n"));
   expect(lines.filter(({ length }) => length > 100)).toEqual([]);
 });

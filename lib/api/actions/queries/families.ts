@@ -16,7 +16,13 @@ const FREE: Omit<HeldFamily, "family"> = {
   ...{ held: 0, problems: 0, worst: 0, statuses: [], status: "free", severity: null, oldestSince: null },
   ...{ library: null, purpose: "mutex", resources: [], normalMs: null, oldestResource: undefined },
 };
-const byName = new Intl.Collator("en", { numeric: true }).compare;
+/** Created on first use, since loading its locale data would delay each command. */
+let collator: Intl.Collator | undefined;
+
+function byName(a: string, b: string): number {
+  collator ??= new Intl.Collator("en", { numeric: true });
+  return collator.compare(a, b);
+}
 
 export const listFamilies = endpoint("GET /families", {
   summary: "List families of confirmed locks with their current locks, rate, typical hold and worst status",

@@ -1,8 +1,8 @@
 // The first dry run of a removal: starts to watch the key, and reads what its hold ID records.
 
-import { sleep } from "@/lib/engine/core";
+import { type Clock, sleep } from "@/lib/engine/core";
 import { isOneOf, NO_TTL } from "@/lib/locks";
-import type { Master } from "@/lib/masters";
+import { batchKeys, type Master } from "@/lib/masters";
 import type { ActionContext } from "../context";
 import { CLOCK_ERROR_MS, readClock } from "./hold-check";
 import { findExpiry } from "./key-ages";
@@ -11,6 +11,13 @@ import type { RemovalRequest } from "./request";
 
 /** How far the exact expiry of an unchanged key may be from its TTL's end, besides the round trip. */
 const TTL_ERROR_MS = 20;
+
+const pauses = new WeakMap<Clock, ReturnType<typeof batchKeys<void>>>();
+
+/** The locks of a bulk action share one timer. After a timer each, they could no longer share their requests. */
+function pauseTogether(clock: Clock): Promise<void> {
+  return pauses.getOrInsertComputed(clock, () => batchKeys(() => sleep(clock, 2 * CLOCK_ERROR_MS)))([]);
+}
 
 export interface Preview {
   readonly target: Target;
@@ -36,7 +43,7 @@ export async function startPreview(context: ActionContext, request: RemovalReque
     nodes.map(({ master }) => master),
   );
   // Otherwise the acquire of a very young hold would count as a change since the preview.
-  if (watched.length > 0) await sleep(clock, 2 * CLOCK_ERROR_MS);
+  if (watched.length > 0) await pauseTogether(clock);
   const since = clock.now();
   const expiries = await readExpiries(request, target);
 

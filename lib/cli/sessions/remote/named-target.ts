@@ -33,7 +33,6 @@ type NamedTarget = NamedNodes | { readonly kind: "conflict"; readonly text: stri
 
 /** What the flags name, unless that is nothing or the console at `url`. */
 export async function findNamedTarget(url: string, values: Values): Promise<NamedTarget | null> {
-  if ("url" in values) return null;
   const { "env-file": file, "data-dir": folder } = values;
   const { config } = readSettings();
   const inFile = typeof file === "string" ? await findFileTarget(file, url, config) : null;

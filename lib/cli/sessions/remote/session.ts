@@ -1,5 +1,5 @@
 import * as z from "zod";
-import { type Call, checkNames, checkPermission, createCaller, findEndpoint } from "@/lib/api/run-endpoint";
+import type { Call } from "@/lib/api/run-endpoint";
 import { readSettings } from "@/lib/config";
 import { API_REVISION, AppError, type LockDetail, meSchema, resourceIdOf, sendInBatches } from "@/lib/contract";
 import { maskSessions } from "@/lib/locks";
@@ -12,7 +12,6 @@ import { isOnlyRead, selectCluster } from "../other-clusters";
 import { ConsoleClient } from "./client";
 import { CHECK_URL, ConsoleError } from "./failures";
 import { followLocks } from "./follow";
-import { compareNodes, findNamedTarget } from "./named-target";
 
 const PARALLEL_READS = 8;
 const CHOOSE_TARGET =
@@ -27,7 +26,8 @@ const identitySchema = z.tuple([meSchema.loose(), z.object({ clusters: z.array(z
 /** Opens a session that asks the console at `url`. @throws ConsoleError, UsageError */
 export async function openRemoteSession(url: string, command: Command, given: Arguments): Promise<Session> {
   const { config } = readSettings();
-  const named = await findNamedTarget(url, given.values);
+  const targets = "url" in given.values ? null : await import("./named-target");
+  const named = await targets?.findNamedTarget(url, given.values);
   const reportConflict = (conflict: string): void => {
     if (!isOnlyRead(command, given)) throw new ConsoleError("usage", `${conflict} Nothing was done. ${CHOOSE_TARGET}`);
     given.output.note(plain(`Warning: ${conflict} This command asks ${url}.`));
@@ -42,18 +42,21 @@ export async function openRemoteSession(url: string, command: Command, given: Ar
       `The console at ${url} is older than this command. Upgrade it, or use the command of its version.`,
     );
   const id = selectCluster(clusters, given.values);
-  const caller = createCaller(person);
-  const check: Session["check"] = (name, locks) => {
+  const check: Session["check"] = async (name, locks) => {
+    // Loaded late, since it brings all endpoints.
+    const { checkNames, checkPermission, createCaller, findEndpoint } = await import("@/lib/api/run-endpoint");
+    const caller = createCaller(person);
     const cluster = { config: { id, readOnly: config.readOnly } };
     checkPermission(findEndpoint(name), { console: cluster, cluster, caller });
     checkNames(findEndpoint(name), locks, caller);
   };
   const call: Call = async (name, sent) => {
     // The console checks everything else, but does not know this process's settings.
-    if (config.readOnly) check(name, []);
+    if (config.readOnly) await check(name, []);
     return client.request(name, { ...sent, query: { ...sent.query, cluster: id } }) as ReturnType<Call>;
   };
-  const conflict = named?.kind === "nodes" ? await compareNodes(named, url, await call("GET /cluster", {})) : null;
+  const conflict =
+    targets && named?.kind === "nodes" ? await targets.compareNodes(named, url, await call("GET /cluster", {})) : null;
   if (conflict !== null) reportConflict(conflict);
   const suggestedUrl = named?.kind === "conflict" || conflict !== null ? URL_PLACEHOLDER : url;
   const readLock = async (resource: string): Promise<LockDetail> => {

@@ -289,10 +289,15 @@ export class NodeColumn {
   stateOf(resource: string, roundTripMs: number | null): NodeKeyState {
     const row = this.#setup.table.find(resource);
     const key = row?.seen[this.#setup.nodeIndex] ?? null;
-    let silent = this.#silent?.reason ?? this.#shards.findReason(resource) ?? refusalOf(key);
+    let silent = this.findSilence(resource) ?? refusalOf(key);
     if (row === undefined ? this.#leftOut.hasLocks : this.#isUnread(row))
       silent ??= this.#leftOut.hasLocks ? LEFT_OUT : NOT_READ;
     return { node: this.master.id, key, silent, roundTripMs };
+  }
+
+  /** Why this node, or its shard for this name, is not being read; null if it is. */
+  findSilence(resource: string): string | null {
+    return this.#silent?.reason ?? this.#shards.findReason(resource);
   }
 
   /** Whether another node has this name, and this one must be read before it can be called free. */

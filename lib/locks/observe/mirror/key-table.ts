@@ -96,6 +96,10 @@ export class KeyTable {
     return this.#rows.keys();
   }
 
+  listRows(): readonly Row[] {
+    return [...this.#rows.values()];
+  }
+
   /** How many keys of a node are stored. */
   countOf(node: number): number {
     return this.#counts[node] ?? 0;

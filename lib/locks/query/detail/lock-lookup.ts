@@ -135,7 +135,7 @@ export class LockLookup {
     }
     const earlier = (await stored).map((hold) => this.#setup.names.showStoredHold(hold));
     this.#resumeStoredHold(resource, states);
-    freshness.publish(resource);
+    await freshness.publish([resource]);
     if (mustPoll) await freshness.catchUpOnWaiters();
     else if (store.holds.findCurrent(resource)?.connections.length)
       await waitAtMost(options.clock, CLIENTS_MS_MAX, tracing.checkConnections());

@@ -27,14 +27,13 @@ export interface NeededKey {
 }
 
 /** Whether all nodes have one token with one expiry, as nearly every healthy Redlock has. */
-export function isEvenOnAllNodes(states: readonly NodeKeyState[]): boolean {
-  const first = states[0]?.key;
+export function isEvenOnAllNodes(keys: readonly (KeyState | null)[]): boolean {
+  const [first] = keys;
   if (first?.fingerprint == null) return false;
-  return states.every(
-    ({ key, silent }) =>
-      silent === null &&
-      key?.fingerprint === first.fingerprint &&
-      Math.abs(earliestEnd(key) - earliestEnd(first)) <= EXPIRY_SPREAD_MS / 2,
+  const { fingerprint } = first;
+  const end = earliestEnd(first);
+  return keys.every(
+    (key) => key?.fingerprint === fingerprint && Math.abs(earliestEnd(key) - end) <= EXPIRY_SPREAD_MS / 2,
   );
 }
 

@@ -15,6 +15,7 @@ import type { Scheduler } from "../../common/scheduler";
 import type { LockStore } from "../../diagnose/lock-store";
 import type { LockRow } from "../../diagnose/rows/row";
 import { earliestEnd } from "../../observe/mirror/key-state";
+import type { Row } from "../../observe/mirror/key-table";
 import type { Mirror } from "../../observe/mirror/mirror";
 import type { NodeWatch } from "../../observe/mirror/watch";
 import type { Sources } from "../../observe/sources";
@@ -185,9 +186,11 @@ export class RestartChecker {
     if (scopes.length === 0) return suspects;
     const context = freshness.context();
     const hasSpareNode = scopes.every(({ others, quorum }) => others.length >= quorum);
+    const isSafe = ({ resource, seen }: Row): boolean =>
+      hasSpareNode && isEvenOnAllNodes(seen) && mirror.columns.every((column) => column.findSilence(resource) === null);
     const visit = (resource: string): void => {
       const states = mirror.columns.map((column) => column.stateOf(resource, null));
-      const row = hasSpareNode && isEvenOnAllNodes(states) ? null : store.peek(resource, states, context);
+      const row = store.peek(resource, states, context);
       if (row === null) return;
       // A key that has run out since it was read may have been renewed.
       const isOutdated = states.some(({ key }) => key !== null && earliestEnd(key) <= context.now);
@@ -197,9 +200,11 @@ export class RestartChecker {
       }
     };
     const skipped: string[] = [];
-    await scheduler.forEach("background", [...mirror.table.resources()], (resource) =>
-      mirror.needsReading(resource) ? skipped.push(resource) : visit(resource),
-    );
+    await scheduler.forEach("background", mirror.table.listRows(), (row) => {
+      if (isSafe(row)) return;
+      if (mirror.needsReading(row.resource)) skipped.push(row.resource);
+      else visit(row.resource);
+    });
     while (skipped.length > 0) {
       const batch = skipped.splice(0, READ_KEYS_MAX);
       await mirror.reread(batch);

@@ -14,7 +14,6 @@ const REQUEST = {
   params: {},
   query: {},
   body: undefined,
-  headers: new Headers(),
   signal: new AbortController().signal,
 };
 const CONFIRMATION = { id: "r", kind: "locks", expectedHoldMs: null, runbookUrl: null, author: "", time: 0 } as const;

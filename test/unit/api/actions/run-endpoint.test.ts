@@ -25,7 +25,6 @@ test.each([
     params: {},
     query: {},
     readBody: vi.fn(),
-    headers: new Headers(),
     signal: new AbortController().signal,
   };
   await expect(runEndpoint(change, raw, context)).rejects.toMatchObject({ code: "forbidden" });
@@ -52,7 +51,7 @@ test("what an endpoint caches does not keep the server's state of its request", 
   const request = new AsyncLocalStorage<string>();
   const run = async (): Promise<string> => request.getStore() ?? "none";
   const read = endpoint("GET /x", { summary: "", answer: z.string(), run });
-  const raw = { params: {}, query: {}, readBody: vi.fn(), headers: new Headers(), signal: AbortSignal.abort() };
+  const raw = { params: {}, query: {}, readBody: vi.fn(), signal: AbortSignal.abort() };
   const seen = request.run("response", async () => [await runEndpoint(read, raw, admin), request.getStore()]);
   expect(await seen.finally(() => request.disable())).toEqual(["none", "response"]);
 });
