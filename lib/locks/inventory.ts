@@ -156,7 +156,7 @@ export class Inventory {
     const { mirror, assessor } = this.#parts;
     const kept = resources.filter((resource) => mirror.patterns.keeps(resource, false));
     if (kept.length > 0) await assessor.refresh(kept, true);
-  });
+  }, queueMicrotask);
 
   /** One page of the list, after a short wait for current readings. */
   async list(query: LocksQuery, reader?: Reader): Promise<LockList> {

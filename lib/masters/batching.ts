@@ -7,9 +7,12 @@ const waitingSends = new WeakMap<Connection, (() => void)[]>();
 /**
  * Wraps `work` so that the calls of one turn of the event loop share one run, with each key once. The run begins after
  * the last of them and before any I/O, so it is as fresh as a run of its own, and a lone caller does not wait.
+ *
+ * @param defer `queueMicrotask` for callers that move in step. Unlike the default, it also runs on a virtual clock.
  */
 export function batchKeys<Result>(
   work: (keys: readonly string[]) => Promise<Result>,
+  defer: (callback: () => void) => void = atEndOfTurn,
 ): (keys: readonly string[]) => Promise<Result> {
   let next: { readonly keys: Set<string>; readonly result: Promise<Result> } | null = null;
   const begin = (keys: Set<string>): Promise<Result> => {
@@ -19,7 +22,7 @@ export function batchKeys<Result>(
   return (keys) => {
     if (next === null) {
       const all = new Set<string>();
-      const result = new Promise<Result>((resolve) => atEndOfTurn(() => resolve(begin(all))));
+      const result = new Promise<Result>((resolve) => defer(() => resolve(begin(all))));
       next = { keys: all, result };
     }
     for (const key of keys) next.keys.add(key);

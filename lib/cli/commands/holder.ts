@@ -14,6 +14,7 @@ export const holder: Command = {
     if (token === "") throw new UsageError("The token or client ID is empty.");
     const q = /\s/.test(token) ? `holder:"${token}"` : `holder:${token}`;
     if (session.direct !== null) {
+      // Loaded late, since a session with a console does not need it.
       const { createHolderTest } = await import("@/lib/locks");
       session.direct.cluster.inventory.focusOn(createHolderTest(searchWords(q)[0]?.value ?? token));
     }

@@ -105,9 +105,10 @@ export function listClientNotes({ direct }: Session): readonly string[] {
 }
 
 const READ_MS_MAX = 60_000;
+const READ_STEP_MS = 25;
+const NOTE_EVERY_MS = 500;
 const WATCH_MS_MAX = 15_000;
 const WATCH_STEP_MS = 500;
-const READ_STEP_MS = 25;
 
 /** Scans all keys, unless that has been done. */
 export async function readAllKeys({ direct }: Session, output: Output, signal: AbortSignal): Promise<void> {
@@ -117,17 +118,21 @@ export async function readAllKeys({ direct }: Session, output: Output, signal: A
   await inventory.start();
   const hasFault = (node: string): boolean => status().nodes.some(({ id, faults }) => id === node && faults.length > 0);
   const until = performance.now() + READ_MS_MAX;
-  for (let notedAt = performance.now(); performance.now() < until && !signal.aborted; await sleep(READ_STEP_MS)) {
-    const { nodes, unjudged = 0, failure } = inventory.progress.scan();
-    const running = nodes
-      // With any other problem the scan has ended or cannot begin, and waiting would not find the missing keys.
+  let notedAt = Number.NEGATIVE_INFINITY;
+  for (; performance.now() < until && !signal.aborted; await sleep(READ_STEP_MS)) {
+    const running = inventory.progress
+      .scan()
+      .nodes// With any other problem the scan has ended or cannot begin, and waiting would not find the missing keys.
       .filter(({ state, problem }) =>
         problem === undefined ? state !== "complete" : state === "running" && problem === "unreachable",
       )
       // The other shards of a Redis Cluster have been scanned, and the missing one may never return.
       .filter(({ node, problem, progress }) => !(problem === "unreachable" && progress === null && hasFault(node)));
+    // A short backlog does not count as unjudged, but the answer would lack its locks.
+    if (running.length === 0) await inventory.freshness.assess();
+    const { unjudged = 0, failure } = inventory.progress.scan();
     if (running.length === 0 && (unjudged === 0 || failure !== undefined)) return;
-    if (performance.now() - notedAt < WATCH_STEP_MS) continue;
+    if (performance.now() - notedAt < NOTE_EVERY_MS) continue;
     notedAt = performance.now();
     const shown = running.map(({ node, progress }) => `${node} ${Math.round(100 * (progress ?? 0))}%`);
     output.note(running.length > 0 ? `Scanning keys: ${shown.join(", ")}` : `Evaluating locks: ${unjudged} left`);

@@ -39,7 +39,7 @@ export class CatchUp implements Freshness {
     const { mirror, publisher } = this.#parts;
     const kept = resources.filter((resource) => mirror.patterns.keeps(resource, false));
     if (this.isOpen && kept.length > 0) publisher.publish(kept);
-  });
+  }, queueMicrotask);
 
   /**
    * Reads and assesses the pending changes for a request, waiting at most `SETTLE_MS_MAX`. The wait ends early if many

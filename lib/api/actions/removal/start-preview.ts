@@ -16,7 +16,7 @@ const pauses = new WeakMap<Clock, ReturnType<typeof batchKeys<void>>>();
 
 /** The locks of a bulk action share one timer. After a timer each, they could no longer share their requests. */
 function pauseTogether(clock: Clock): Promise<void> {
-  return pauses.getOrInsertComputed(clock, () => batchKeys(() => sleep(clock, 2 * CLOCK_ERROR_MS)))([]);
+  return pauses.getOrInsertComputed(clock, () => batchKeys(() => sleep(clock, 2 * CLOCK_ERROR_MS), queueMicrotask))([]);
 }
 
 export interface Preview {
