@@ -120,9 +120,9 @@ export async function readAllKeys({ direct }: Session, output: Output, signal: A
   const until = performance.now() + READ_MS_MAX;
   let notedAt = Number.NEGATIVE_INFINITY;
   for (; performance.now() < until && !signal.aborted; await sleep(READ_STEP_MS)) {
-    const running = inventory.progress
-      .scan()
-      .nodes// With any other problem the scan has ended or cannot begin, and waiting would not find the missing keys.
+    const { nodes } = inventory.progress.scan();
+    const running = nodes
+      // With any other problem the scan has ended or cannot begin, and waiting would not find the missing keys.
       .filter(({ state, problem }) =>
         problem === undefined ? state !== "complete" : state === "running" && problem === "unreachable",
       )
