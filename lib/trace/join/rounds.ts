@@ -73,9 +73,8 @@ export function omitEarlierRounds(commands: readonly TimedCommand[], from: numbe
 }
 
 /**
- * A node that ran as many alike commands as any other has skipped no round, however late they arrive. Another node's
- * command belongs to the latest round, since a client may stop asking once a quorum is impossible, unless an earlier
- * attempt is still under way.
+ * The command of a node that is not in step belongs to the latest round, since a client may stop asking once a quorum
+ * is impossible, unless an earlier attempt is still under way.
  *
  * @param commands oldest first
  * @param startTimes by node: when its trace began
@@ -93,9 +92,7 @@ export function joinRounds(
   const describe = ({ token, role, name }: TimedCommand): string => `${role} ${role === "write" ? name : ""} ${token}`;
   const kinds = new Map(
     Array.from(Map.groupBy(commands, describe), ([kind, alike]) => {
-      const byNode = Map.groupBy(alike, ({ node }) => node);
-      const most = Math.max(...Array.from(byNode.values(), ({ length }) => length));
-      return [kind, { byNode, most, rounds: [] as Round[], nextIndexes: new Map<string, number>() }];
+      return [kind, { inStep: findNodesInStep(alike), rounds: [] as Round[], nextIndexes: new Map<string, number>() }];
     }),
   );
   // By node and client: the start of its latest round there.
@@ -103,12 +100,11 @@ export function joinRounds(
   for (const command of commands) {
     const alike = kinds.get(describe(command));
     if (alike === undefined || joined.has(command)) continue;
-    const { byNode, most, rounds, nextIndexes } = alike;
+    const { inStep, rounds, nextIndexes } = alike;
     const { node, at, role, token, host, connectionName, isTokenless } = command;
     const sender = `${node} ${host} ${connectionName}`;
     let index = nextIndexes.get(node) ?? 0;
-    if (byNode.get(node)?.length !== most)
-      while (index < rounds.length - 1 && !isUnderWay(rounds[index], at)) index += 1;
+    if (!inStep.has(node)) while (index < rounds.length - 1 && !isUnderWay(rounds[index], at)) index += 1;
     const earliest = Math.max(
       at - DELAY_MS_MAX,
       // The node's command of a round from before its trace was not seen, unless it is the next one to arrive.
@@ -125,6 +121,22 @@ export function joinRounds(
   }
   const all = [...inTurn.flatMap(joinInTurn), ...[...kinds.values()].flatMap(({ rounds }) => rounds)];
   return all.sort((a, b) => a.at - b.at);
+}
+
+/**
+ * The nodes that have skipped none of these alike commands, however late they arrive: each ran as many as any other, or
+ * follows at a steady delay and lacks only those after the end of the trace.
+ */
+function findNodesInStep(alike: readonly TimedCommand[]): ReadonlySet<string> {
+  const byNode = Map.groupBy(alike, ({ node }) => node);
+  const most = byNode.values().reduce((a, b) => (b.length > a.length ? b : a));
+  const isInStep = (own: readonly TimedCommand[]): boolean => {
+    const delays = own.map(({ at }, index) => at - (most[index]?.at ?? at));
+    // Regular commands also look delayed on a node that skipped the first, but it gets the last one with the others.
+    const hasLast = Math.abs((own.at(-1)?.at ?? 0) - (most.at(-1)?.at ?? 0)) <= SAME_ROUND_MS;
+    return own.length > 2 && !hasLast && delays.every((ms) => Math.abs(ms - (delays[0] ?? 0)) <= SAME_ROUND_MS);
+  };
+  return new Set([...byNode].flatMap(([node, own]) => (own.length === most.length || isInStep(own) ? node : [])));
 }
 
 /** Whether an attempt is recent and no node has refused it, so that its other commands are still to come. */

@@ -204,6 +204,7 @@ test.each([
   ["so can one that only reads, on several nodes", 20265108],
   ["an attempt that no node refused was not refused, although its client asks too few", 20260196],
   ["a slow node's command that was left without its attempt is no refusal", 20263431],
+  ["a slow node whose last command comes after the trace keeps the others with their attempts", 20264931],
 ])("with concurrent requests, %s", async (_, seed) => {
   const score = await checkSeeds(seed, 1, createConcurrentProgram);
   expect(score.problems).toEqual([]);

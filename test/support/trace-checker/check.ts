@@ -96,7 +96,11 @@ export function readTruth(
   const overlaps = pairs.filter(({ first, second }) => first.work.until > second.work.from && isTraced(second.sentAt));
   return {
     holds,
-    refusals: log.length - holds.length,
+    // If a hold began before the trace, an extension by the script that acquires is refused like any attempt.
+    refusals: holds.reduce(
+      (sum, { sentAt, failedExtensions }) => sum + (sentAt < program.traceFrom ? failedExtensions : 0),
+      log.length - holds.length,
+    ),
     interferences,
     slackMs,
     /** With the slack, so they may have just missed each other. */
