@@ -86,8 +86,7 @@ function Form({ saved, taken }: FormProps): ReactNode {
       setTest(null);
       const answer = await submitConnection({
         ...form,
-        // These fields start empty, so empty means unchanged. An empty string would remove the saved secret.
-        password: form.password || undefined,
+        // The field starts empty, so empty means unchanged. An empty string would remove the saved key.
         tlsKey: form.tlsCert ? form.tlsKey || undefined : form.tlsKey,
         pins,
         dryRun,

@@ -69,6 +69,8 @@ export function ConnectionFields({ form, saved, nameError, isLoginRefused, onCha
       )}
       <TextField
         {...bind("password")}
+        // An empty string would remove the saved password.
+        onChange={(text) => onChange({ password: text || undefined })}
         ref={password}
         label="Password"
         error={isLoginRefused ? describeRefusedLogin(form) : null}
@@ -76,6 +78,14 @@ export function ConnectionFields({ form, saved, nameError, isLoginRefused, onCha
         autoComplete="new-password"
         hint={saved?.hasPassword ? KEPT : "For addresses that have none."}
       />
+      {saved?.hasPassword && (
+        <Choice
+          label="Remove saved password"
+          hint="For servers that no longer need one."
+          isChosen={form.password === ""}
+          onChange={(isRemoved) => onChange({ password: isRemoved ? "" : undefined })}
+        />
+      )}
       <details ref={more}>
         <summary className="cursor-pointer font-semibold">
           More options <span className="font-normal text-mute">· username, read-only, TLS…</span>

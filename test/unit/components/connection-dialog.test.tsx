@@ -146,6 +146,31 @@ it("keeps the saved password and key if their fields are erased again", { timeou
   expect(body).not.toHaveProperty("tlsKey");
 });
 
+it("removes the saved password only while that is checked", { timeout: 20_000 }, async () => {
+  const connection = { id: "own", nodes: "redis://a", hasPassword: true, settings: [] };
+  const requests = stubApi({
+    "GET /connections": () => [{ connections: [connection] }],
+    "POST /connections": () => [{ connection, findings: [], outcome: "passed" }],
+  });
+  const submit = async () => {
+    await userEvent.click(screen.getByText("Test"));
+    await waitFor(() => expect(screen.queryByText("Testing…")).toBeNull());
+    return requests.findLast(({ method }) => method === "POST")?.body;
+  };
+  show(<div />);
+  act(() => openConnectionDialog("own"));
+  const box = await screen.findByLabelText("Remove saved password");
+  await userEvent.click(box);
+  expect(await submit()).toHaveProperty("password", "");
+  await userEvent.click(box);
+  expect(await submit()).not.toHaveProperty("password");
+
+  await userEvent.click(box);
+  await userEvent.type(screen.getByLabelText("Password"), "new");
+  expect(box).toHaveProperty("checked", false);
+  expect(await submit()).toHaveProperty("password", "new");
+});
+
 it("states the cost of MONITOR once Identify holders is checked", async () => {
   stubApi({ "GET /connections": () => [{ connections: [] }] });
   show(<div />);
