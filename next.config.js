@@ -34,6 +34,15 @@ const BUILD_OPTIONS = {
     turbopackSourceMaps: false,
     turbopackMinify: isRelease,
     turbopackFileSystemCacheForBuild: isRelease,
+    // Large files compress better, and so do modules that are minified together.
+    turbopackMinifyBeforeChunking: false,
+    turbopackChunking: { minChunkSize: 400_000, maxMergeChunkSize: 2_000_000, maxChunkSize: 0 },
+    turbopackMangleExportNames: true,
+  },
+  turbopack: {
+    rules: {
+      "**/lib/contract/**/*.ts": { condition: "browser", loaders: ["./lib/setup/without-descriptions.cjs"] },
+    },
   },
 };
 

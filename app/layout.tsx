@@ -6,7 +6,8 @@ import { Shell } from "@/components/layout/shell";
 import { clustersOfPages, getCliProgram, mayConnect, personOfPage } from "@/lib/server";
 // Bundled fonts with tabular digits, so that countdowns do not change the width of a row.
 import "@fontsource-variable/inter/wght.css";
-import "@fontsource-variable/jetbrains-mono/wght.css";
+import "@fontsource/jetbrains-mono/400.css";
+import "@fontsource/jetbrains-mono/600.css";
 import "./globals.css";
 
 /** Of all pages: one from the build would not know the path of the proxy. */

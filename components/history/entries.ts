@@ -67,3 +67,11 @@ export function groupEvents(events: readonly HistoryEvent[]): Entry[] {
   }
   return entries.map((entry) => entry.events);
 }
+
+export function keyOf(event: HistoryEvent): string {
+  const { kind, at } = event;
+  if (event.kind === "double_holder") return event.incident.id;
+  if ("id" in event) return `${kind} ${at} ${event.id}`;
+  const own = { node: "node", stuck: "name", ttl: "name" }[kind as string];
+  return `${kind} ${at} ${own === undefined ? "" : event[own as keyof HistoryEvent]}`;
+}

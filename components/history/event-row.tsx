@@ -9,7 +9,7 @@ import { ClockTime } from "../ui/clock-time";
 import { Link } from "../ui/link";
 import { WrappingName } from "../ui/resource-name";
 import { ActionDetails } from "./action-details";
-import type { Entry } from "./entries";
+import { type Entry, keyOf } from "./entries";
 import { entryWords, findLeadingEvent, getEventLook, lengthWords } from "./event-looks";
 import { HoldersDetails } from "./holders-details";
 import { ServerEventDetails } from "./server-event-details";
@@ -84,14 +84,6 @@ export function EventRow({ entry, to }: Props) {
       </Opened>
     </li>
   );
-}
-
-export function keyOf(event: HistoryEvent): string {
-  const { kind, at } = event;
-  if (event.kind === "double_holder") return event.incident.id;
-  if ("id" in event) return `${kind} ${at} ${event.id}`;
-  const own = { node: "node", stuck: "name", ttl: "name" }[kind as string];
-  return `${kind} ${at} ${own === undefined ? "" : event[own as keyof HistoryEvent]}`;
 }
 
 function Details({ event }: { readonly event: HistoryEvent }): ReactNode {

@@ -1,4 +1,4 @@
-import { scaleTime, scaleUtc } from "@visx/scale";
+import { timeTicks, utcTicks } from "d3-time";
 import { formatMark, type Zone } from "@/lib/web";
 import type { TimeRange } from "./range";
 
@@ -10,14 +10,13 @@ export interface TimeScale extends TimeRange {
 }
 
 export function timeScaleOf({ from, to }: TimeRange, zone: Zone): TimeScale {
-  const config = { domain: [new Date(from), new Date(to)], range: [0, 100], clamp: true };
-  const scale = zone === "utc" ? scaleUtc(config) : scaleTime(config);
+  const ticks = zone === "utc" ? utcTicks : timeTicks;
   return {
     from,
     to,
-    shareOf: (at) => scale(at),
+    shareOf: (at) => (from === to ? 50 : 100 * Math.min(1, Math.max(0, (at - from) / (to - from)))),
     marks(count) {
-      const times = scale.ticks(count).map((time) => time.getTime());
+      const times = ticks(new Date(from), new Date(to), count).map((time) => time.getTime());
       const stepMs = (times[1] ?? to) - (times[0] ?? from);
       return times.map((at) => ({ at, label: formatMark(at, zone, stepMs) }));
     },

@@ -7,9 +7,8 @@ import {
 } from "@/lib/contract";
 import { useCluster, useIncidents } from "@/lib/web";
 import { CAUSE_LOOKS } from "../history/cause-words";
-import { type Entry, groupEvents } from "../history/entries";
+import { type Entry, groupEvents, keyOf } from "../history/entries";
 import { EVENT_LOOKS, findLeadingEvent, getEventLook } from "../history/event-looks";
-import { keyOf } from "../history/event-row";
 import { clusterStatus } from "../nodes/cluster-status";
 import { ClockTime, TimeAgo } from "../ui/clock-time";
 import { Link } from "../ui/link";

@@ -1,12 +1,12 @@
-// What the Locks page costs a browser, on a built console with five real nodes:
-// `npm run bench -- page [--rows list,scroll,traffic] [--console FOLDER] [LOCKS]`
+// What the first page and the Locks page cost a browser, on a built console with five real nodes:
+// `npm run bench -- page [--rows size,list,scroll,traffic] [--console FOLDER] [LOCKS]`
 
 import { createRequire } from "node:module";
 import { join } from "node:path";
-import type { Page } from "@playwright/test";
+import type { Browser, Page } from "@playwright/test";
 import { requireProgram } from "@/lib/setup/programs/find.mjs";
 import { CHROMIUM_ARGS } from "../../support/browser/chromium";
-import { type RunningConsole, redisCli } from "../../support/console/console";
+import { type RunningConsole, redisCli, startConsole } from "../../support/console/console";
 import { startRedisServers } from "../../support/servers/redis-server";
 import { until } from "../../support/until";
 import { type BenchRow, percentile, rounded, sleep } from "./support/bench";
@@ -21,6 +21,8 @@ for i = tonumber(ARGV[1]), tonumber(ARGV[2]) do
 end`;
 const FILL_STEP = 5000;
 const READ_MS_MAX = 300_000;
+/** Long enough for whatever a page loads once it is idle. */
+const LATE_LOADS_MS = 5000;
 const OPENINGS = 5;
 const FILTERS = ["many:0000", "many:001", "holder:0f", "verdict:held 77", "many:00001"];
 
@@ -32,7 +34,7 @@ export async function run(words: readonly string[]): Promise<readonly BenchRow[]
     words.filter((word) => !isCount(word)),
     ["--rows", "--console"],
   );
-  const parts = listOf(given, "--rows", ["list", "scroll", "traffic"]);
+  const parts = listOf(given, "--rows", ["size", "list", "scroll", "traffic"]);
   // Bundled it would not find its own files.
   const { chromium } = createRequire(join(process.cwd(), "package.json"))("@playwright/test");
   const browser = await chromium.launch({ executablePath: requireProgram("chromium"), args: CHROMIUM_ARGS });
@@ -51,16 +53,39 @@ export async function run(words: readonly string[]): Promise<readonly BenchRow[]
     if (parts.includes("scroll")) rows.push(...(await scrolling(page)), await standing(page));
     return [...rows.map((row) => ({ locks, ...row })), ...traffic];
   };
+  const checkout = given.get("--console") ?? process.cwd();
   try {
-    return await during(await startRedisServers(5), async ({ servers }) => {
+    const sizes = parts.includes("size")
+      ? [await during(await startConsole({}, checkout), (running) => firstPageSize(running, browser))]
+      : [];
+    if (parts.every((part) => part === "size")) return sizes;
+    const rows = await during(await startRedisServers(5), async ({ servers }) => {
       const ports = servers.map(({ port }) => port);
-      return during(await startMeasuredConsole(given.get("--console") ?? process.cwd(), servers), (running) =>
-        measure(running, ports),
-      );
+      return during(await startMeasuredConsole(checkout, servers), (running) => measure(running, ports));
     });
+    return [...sizes, ...rows];
   } finally {
     await browser.close();
   }
+}
+
+/** What a browser with an empty cache downloads for the Overview of the demonstration, before any input. */
+async function firstPageSize(running: RunningConsole, browser: Browser): Promise<BenchRow> {
+  await running.send("POST", "/api/v1/demonstration", { running: true });
+  const page = await browser.newPage({ viewport: { width: 1280, height: 720 } });
+  await page.goto(running.url);
+  await page.locator("[data-cause]").first().waitFor({ timeout: READ_MS_MAX });
+  await sleep(LATE_LOADS_MS);
+  const files = await page.evaluate(() =>
+    (performance.getEntriesByType("resource") as PerformanceResourceTiming[]).map(({ name, encodedBodySize }) => ({
+      path: new URL(name).pathname,
+      bytes: encodedBodySize,
+    })),
+  );
+  await page.close();
+  const kbOf = (type: RegExp): number =>
+    Math.round(files.reduce((sum, { path, bytes }) => sum + (type.test(path) ? bytes : 0), 0) / 1000);
+  return { what: "first page, compressed", "JavaScript KB": kbOf(/\.js$/), "fonts KB": kbOf(/\.woff2?$/) };
 }
 
 async function fill(running: RunningConsole, locks: number): Promise<void> {
