@@ -37,7 +37,6 @@ const BUILD_OPTIONS = {
     // Large files compress better, and so do modules that are minified together.
     turbopackMinifyBeforeChunking: false,
     turbopackChunking: { minChunkSize: 400_000, maxMergeChunkSize: 2_000_000, maxChunkSize: 0 },
-    turbopackMangleExportNames: true,
   },
   turbopack: {
     rules: {

@@ -2,7 +2,6 @@ import { type LucideIcon, RefreshCcw, ServerCrash, Split, Unplug, Users } from "
 import {
   CONNECTION_LABELS,
   countOf,
-  HOLDER_STATE_LABELS,
   type Issue,
   LOCK_STATUS_LABELS,
   PURPOSES,
@@ -21,6 +20,15 @@ interface KindLook {
   readonly word: string;
   readonly icon: LucideIcon;
 }
+
+const HOLDER_STATE_LABELS: Readonly<Record<NonNullable<Issue["holderState"]>, string>> = {
+  disconnected: "holder disconnected",
+  unresponsive: "holder unresponsive",
+  stopped_renewing: "holder stopped renewing",
+  renewing: "holder keeps renewing",
+  late: "renewal overdue",
+  connected: "holder still connected",
+};
 
 const SERVER_FINDING_WORDS: Readonly<Partial<Record<ServerFinding["kind"], string>>> = {
   two_primaries: "two primaries",

@@ -74,6 +74,7 @@ export * from "./schemas/cluster/restart-check";
 export * from "./schemas/cluster/rising";
 export * from "./schemas/cluster/servers";
 export * from "./schemas/history/history";
+export * from "./schemas/history/hold-search";
 export * from "./schemas/history/holds";
 export * from "./schemas/history/incidents";
 export * from "./schemas/history/overlap-answer";

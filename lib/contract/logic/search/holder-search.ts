@@ -1,36 +1,7 @@
 // The search among recorded holds: by a part of a name, a full token or a client ID. A token is enough to release its lock, so it must stay out of URLs.
 
-import * as z from "zod";
-import { holdListSchema, holdSchema } from "../../schemas/history/holds";
-import { lockListSchema } from "../../schemas/locks/answers";
-import { epochMs } from "../../schemas/numbers";
-import { LOCK_IDS } from "../names/resource-id";
+import type { HolderSearch } from "../../schemas/history/hold-search";
 import { createNameTest, isFilterWord, type SearchWord, searchWords } from "./search-words";
-
-export const holderSearchSchema = lockListSchema
-  .pick({ readAt: true, locks: true, exactKey: true })
-  .extend({
-    holds: z
-      .array(holdSchema.extend({ ...LOCK_IDS, resource: z.string() }))
-      .describe("Recorded holds other than those in `locks`: the best matches first, and otherwise the latest."),
-    complete: z
-      .boolean()
-      .describe(
-        "All present locks and stored holds were searched, and every match is listed. " +
-          "False if holds were deleted early, or after `from`. Not every hold is stored.",
-      ),
-    nextTo: epochMs.optional().describe("Value to send as `to` to search older holds (Unix time in ms)."),
-    gaps: holdListSchema.shape.gaps
-      .optional()
-      .describe(
-        "Times of the last day, or of the requested range, that were not observed, and all searched " +
-          "times whose holds were deleted.",
-      ),
-    notes: z.array(z.string()).describe("What the search may have missed."),
-  })
-  .meta({ title: "HoldSearch" });
-
-export type HolderSearch = z.infer<typeof holderSearchSchema>;
 
 /** What the console keeps of a token or client ID. Any one of them identifies a hold. */
 export interface HolderMarks {

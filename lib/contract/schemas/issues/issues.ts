@@ -63,15 +63,6 @@ const holderSummarySchema = z.enum([
   "connected",
 ]);
 
-export const HOLDER_STATE_LABELS: Readonly<Record<z.infer<typeof holderSummarySchema>, string>> = {
-  disconnected: "holder disconnected",
-  unresponsive: "holder unresponsive",
-  stopped_renewing: "holder stopped renewing",
-  renewing: "holder keeps renewing",
-  late: "renewal overdue",
-  connected: "holder still connected",
-};
-
 export const issueSchema = z
   .strictObject({
     id: z.string().describe("Issue ID, which stays the same while the issue lasts."),
