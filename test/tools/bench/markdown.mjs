@@ -9,6 +9,7 @@ const UNITS = [
   ["Seconds", ", s"],
   ["UsPerCycle", ", µs per cycle"],
   ["Ms", ", ms"],
+  ["Kb", ", KB"],
   ["Mb", ", MB"],
 ];
 

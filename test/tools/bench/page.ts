@@ -85,7 +85,7 @@ async function firstPageSize(running: RunningConsole, browser: Browser): Promise
   await page.close();
   const kbOf = (type: RegExp): number =>
     Math.round(files.reduce((sum, { path, bytes }) => sum + (type.test(path) ? bytes : 0), 0) / 1000);
-  return { what: "first page, compressed", "JavaScript KB": kbOf(/\.js$/), "fonts KB": kbOf(/\.woff2?$/) };
+  return { what: "first page, compressed", javascriptKb: kbOf(/\.js$/), fontsKb: kbOf(/\.woff2?$/) };
 }
 
 async function fill(running: RunningConsole, locks: number): Promise<void> {
