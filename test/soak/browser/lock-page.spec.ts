@@ -33,12 +33,13 @@ test.afterAll(async () => {
   await five?.stop();
 });
 
-async function expectFirstScreen(page: Page, id: string, status: string): Promise<void> {
+async function expectFirstScreen(page: Page, id: string, ...statuses: string[]): Promise<void> {
+  const [status] = statuses;
   for (const [running, nodes] of [
     [five, 5],
     [single, 1],
   ] as const) {
-    await until(async () => (await running.lock(id)).status === status, `${id} to be ${status}`, 90_000);
+    await until(async () => statuses.includes((await running.lock(id)).status), `${id} to be ${status}`, 90_000);
     await openPage(page, `${running.url}/locks/${id}`);
     await expectAccessibleAtBothSizes(page);
     const hasIssue = status !== "held" && status !== "free";
@@ -57,14 +58,15 @@ async function expectFirstScreen(page: Page, id: string, status: string): Promis
   }
 }
 
-for (const [what, id, status] of [
+for (const [what, id, ...statuses] of [
   ["healthy", "payroll", "held"],
   ["free", "unused", "free"],
   ["stuck", "invoices%3A2041", "stuck"],
-  ["blocking", "reports%3Adaily-sales", "blocking"],
+  // Its holder reports no progress, which is suspect after one minute and stuck after five.
+  ["hung", "reports%3Adaily-sales", "suspect", "stuck"],
 ] as const) {
   test(`a ${what} lock has its facts on the first screen, and its steps and evidence one click away`, ({ page }) =>
-    expectFirstScreen(page, id, status));
+    expectFirstScreen(page, id, ...statuses));
 }
 
 test("the facts stay in place when a hold ends", async ({ page }) => {
