@@ -43,7 +43,7 @@ function findGap({ values, isObserved }: Column): (typeof GAPS)[keyof typeof GAP
 
 function describeUnknownWaits([first, ...others]: Stats["patterns"]): string {
   const more = others.length > 0 ? ` and ${countOf(others.length, "other family")}` : "";
-  return `The wait for ${formatPattern(first?.pattern ?? "")}${more} is unknown: those clients do not report it.`;
+  return `The wait for ${formatPattern(first?.pattern ?? "")}${more} is unknown: no hold has ended, or the clients do not report it.`;
 }
 
 /** One stacked column per step. The legend has the values of the whole range, or of the chosen step. */

@@ -64,7 +64,10 @@ async function photograph(page, name, path, before) {
   await page.goto(URL + path, { waitUntil: "load" });
   await page.getByRole("heading", { level: 1 }).waitFor();
   await wait(1500); // let the stream's first snapshot arrive
-  await page.getByText("Loading…").first().waitFor({ state: "hidden" });
+  await page
+    .getByText(/^Loading.*…$/)
+    .first()
+    .waitFor({ state: "hidden" });
   if (before) await before(page);
   const clip = { x: 0, y: 0, width: page.viewportSize().width, height: await page.evaluate(findLastGap) };
   const picture = await page.screenshot({ animations: "disabled", clip });
@@ -214,6 +217,11 @@ async function takeScreenshots(tab) {
   await photograph(tab, "holds-light", "/locks/newsletter%3Aweekly", async (page) => {
     await page.getByRole("slider").click();
     await page.getByRole("region", { name: "Holds", exact: true }).evaluate((holds) => holds.scrollIntoView(false));
+    // Early in a hold, so that it has not expired in the picture.
+    await page
+      .getByRole("region", { name: "Validity", exact: true })
+      .filter({ hasText: /[23]\.\ds/ })
+      .waitFor();
   });
   await wait(TREND_MS);
   await tab.setViewportSize({ width: 1280, height: 720 });
@@ -244,6 +252,7 @@ async function takeScreenshots(tab) {
   await send("POST", "/api/v1/demonstration", { running: false });
   await photograph(tab, "lab-light", "/lab?predict=0", runQuorumScenario);
   await photograph(tab, "present-light", "/stage", showContention);
+  await send("DELETE", "/api/v1/cluster/nodes/e/faults");
 }
 
 /** A primary and two replicas behind a Sentinel. One replica is suspended, and falls behind. */

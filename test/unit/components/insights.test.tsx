@@ -139,7 +139,10 @@ describe("the Insights page", () => {
   });
 
   it.each([
-    ["waiting", /orders:\* 474ms.*The wait for mail:\* is unknown: those clients do not report it\./],
+    [
+      "waiting",
+      /orders:\* 474ms.*The wait for mail:\* is unknown: no hold has ended, or the clients do not report it\./,
+    ],
     ["holds", /mail:\* 2\/minorders:\* 12\/day/],
   ])("gives each figure of %s a unit that suits it, and says what is unknown", async (metric, text) => {
     const patterns = [
