@@ -243,6 +243,7 @@ async function takeScreenshots(tab) {
   await tab.setViewportSize({ width: 1280, height: 720 });
   await photograph(tab, "nodes-light", "/nodes", async (page) => {
     await page.getByText("3 of 5 nodes voting").waitFor();
+    await page.getByText("Restart: not yet").first().waitFor();
     await wait(1500); // let the rows arrive
   });
   await tab.setViewportSize({ width: 1280, height: 860 });
