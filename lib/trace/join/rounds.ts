@@ -130,12 +130,13 @@ export function joinRounds(
 function findNodesInStep(alike: readonly TimedCommand[]): ReadonlySet<string> {
   const byNode = Map.groupBy(alike, ({ node }) => node);
   const most = byNode.values().reduce((a, b) => (b.length > a.length ? b : a));
-  const isInStep = (own: readonly TimedCommand[]): boolean => {
-    const delays = own.map(({ at }, index) => at - (most[index]?.at ?? at));
-    // Regular commands also look delayed on a node that skipped the first, but it gets the last one with the others.
-    const hasLast = Math.abs((own.at(-1)?.at ?? 0) - (most.at(-1)?.at ?? 0)) <= SAME_ROUND_MS;
-    return own.length > 2 && !hasLast && delays.every((ms) => Math.abs(ms - (delays[0] ?? 0)) <= SAME_ROUND_MS);
-  };
+  const follows = (own: readonly TimedCommand[], skipped: number, delayMs: number): boolean =>
+    own.every(({ at }, index) => Math.abs(at - delayMs - (most[skipped + index]?.at ?? 0)) <= SAME_ROUND_MS);
+  // Regular commands also look delayed on a node that skipped the first ones.
+  const isInStep = (own: readonly TimedCommand[]): boolean =>
+    own.length > 2 &&
+    follows(own, 0, (own[0]?.at ?? 0) - (most[0]?.at ?? 0)) &&
+    !follows(own, most.length - own.length, 0);
   return new Set([...byNode].flatMap(([node, own]) => (own.length === most.length || isInStep(own) ? node : [])));
 }
 
