@@ -122,6 +122,7 @@ describe("force-expire", () => {
 test("revoke keeps the remaining time and locks the holder out", async () => {
   const answer = await acquire("orders:7");
   const { token = "", fingerprint = "" } = answer.lock ?? {};
+  const startedAt = performance.now();
   const before = await server("c").client.pttl("orders:7");
   const body = { fingerprint, reason: "operator takes over" };
   const revoked = await dataOf(remove("orders:7", "revoke", body), revokeAnswerSchema);
@@ -129,7 +130,7 @@ test("revoke keeps the remaining time and locks the holder out", async () => {
   expect(await server("c").client.get("orders:7")).toMatch(/^revoked:[0-9a-f]{40}$/);
   const after = await server("c").client.pttl("orders:7");
   expect(after).toBeLessThanOrEqual(before);
-  expect(after).toBeGreaterThan(before - 5000);
+  expect(after).toBeGreaterThan(before - (performance.now() - startedAt) - 10);
   expect(await detail("orders:7")).toMatchObject({ verdict: "held", revoked: true });
   const extended = await dataOf(act("orders:7", "extend", { token, ttlMs: 30_000 }), extendAnswerSchema);
   expect(extended.outcome).toBe("lost");
