@@ -1,4 +1,5 @@
 import type { Marker } from "@/lib/engine/core";
+import type { Argument } from "../connection/command";
 import type { Connection, Reply } from "../connection/connection";
 import { isCrossSlot } from "../connection/denial";
 import { mayBeAboutMarker } from "../guard/auto-guard";
@@ -153,7 +154,9 @@ export class Batcher {
     const admission =
       markerError === undefined ? this.#setup : { ...this.#setup, guard: { wordsOfVote: unguardedInput } };
     const { keys, args, guard } = script === BATCH ? inputOfBatch(call.items, admission) : inputOfOne(first, admission);
-    const words = [command === "eval" ? script.source : script.sha, keys.length, ...keys, ...args];
+    const words: Argument[] = [command === "eval" ? script.source : script.sha, keys.length];
+    for (const key of keys) words.push(key);
+    for (const arg of args) words.push(arg);
     const sentAt = performance.now();
     this.#inFlight.push(call);
     this.#setup.connection.call(command, words, (received) => {

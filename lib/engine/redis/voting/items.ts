@@ -83,11 +83,9 @@ export function inputOfOne(item: Item, { guard, notAfter }: VoteContext): VoteIn
   const { verb, keys, asked, ttlMs } = item;
   if (!verb.isVote) return { keys, args: [asked.token], guard: NO_VOTES };
   const admission = guard.wordsOfVote(notAfter(item), asked.serial);
-  return {
-    keys: [...keys, ...(verb.isFenced ? [FENCE_KEY] : []), ...admission.keys],
-    args: [tokenArgument(asked), ttlMs, ...admission.args, ...wordsOfProposal(item)],
-    guard: admission,
-  };
+  const args = [tokenArgument(asked), ttlMs, ...admission.args];
+  if (!verb.isFenced) return { keys: [...keys, ...admission.keys], args, guard: admission };
+  return { keys: [...keys, FENCE_KEY, ...admission.keys], args: [...args, ...wordsOfProposal(item)], guard: admission };
 }
 
 /** For `lua/batch.lua`, which takes runs of requests that differ only in keys and tokens. */
