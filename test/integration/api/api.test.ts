@@ -2,12 +2,16 @@ import { describe, expect, test } from "vitest";
 import { extendAnswerSchema, releaseAnswerSchema } from "@/lib/api/actions";
 import { auditListSchema, lockListSchema } from "@/lib/contract";
 import { callApi, dataOf, errorOf } from "../../support/console/api";
-import { apiConsole, FINGERPRINT } from "../../support/console/api-console";
+import { apiConsole, FINGERPRINT, PATIENT_MS } from "../../support/console/api-console";
 import { settled } from "../../support/console/settled";
 import { ownName } from "../../support/own-name";
 import { until } from "../../support/until";
 
-const { acquire, act, cluster, detail, holders, list, ownConsole, recordText, server, setByHand } = apiConsole(5);
+const { acquire, act, cluster, detail, holders, list, ownConsole, recordText, server, setByHand } = apiConsole(
+  5,
+  {},
+  PATIENT_MS,
+);
 
 describe("the cluster", () => {
   test("reads five voting nodes of which two may fail", async () => {
@@ -59,7 +63,8 @@ describe("acquire, extend, release", () => {
     expect((await acquire("plain")).lock?.fencingToken).toBeNull();
     const fences: number[] = [];
     for (let round = 0; round < 3; round += 1) {
-      const { lock } = await acquire("fenced", { fencing: true });
+      const { lock, reason, votes } = await acquire("fenced", { fencing: true });
+      expect(lock, JSON.stringify([reason, votes])).not.toBeNull();
       fences.push(lock?.fencingToken ?? 0);
       await act("fenced", "release", { token: lock?.token });
     }

@@ -8,6 +8,7 @@ import { vi } from "vitest";
 import { closeOverlay, Overlay } from "@/components/ui/overlay";
 import { heldLocks } from "@/lib/web";
 import { valueReads } from "@/lib/web/actions/value-reads";
+import { connectionStore } from "@/lib/web/stream/connection";
 import { navigation } from "../fakes/next-navigation";
 
 // The usual second is less than a busy machine may take to draw a page.
@@ -15,6 +16,8 @@ configure({ asyncUtilTimeout: 10_000 });
 
 // In happy-dom a span is not inline, so it would add a space to an accessible name.
 globalThis.document?.head.insertAdjacentHTML("beforeend", "<style>.wrap-point { display: inline }</style>");
+
+const UNCONNECTED = connectionStore.get();
 
 /** What a stubbed API answers to one request: `[data]`, or `[error body, status]`. */
 export type Answer = readonly [body: unknown, status?: number];
@@ -83,6 +86,8 @@ export function clearBrowser(): void {
   toast.dismiss();
   heldLocks.set([]);
   valueReads.reset();
+  connectionStore.set(UNCONNECTED);
+  globalThis.history?.replaceState(null, "", "/");
   vi.useRealTimers();
   vi.unstubAllGlobals();
   // A late retry must not reach a console that runs on this machine.

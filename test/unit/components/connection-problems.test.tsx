@@ -1,6 +1,6 @@
 import { screen } from "@testing-library/react";
 import userEvent from "@testing-library/user-event";
-import { afterEach, expect, it, vi } from "vitest";
+import { afterAll, afterEach, expect, it, vi } from "vitest";
 import { ClustersProvider } from "@/components/clusters/clusters-context";
 import { StaleBanner } from "@/components/layout/banners";
 import { NodePanel } from "@/components/overview/node-panel";
@@ -10,6 +10,8 @@ import { FakeEventSource } from "../../support/fakes/fake-event-source";
 import { causeOf, clusterNode, clusterOf } from "../../support/fakes/view-fixtures";
 
 afterEach(clearBrowser);
+// A page remembers its cluster until it is loaded again.
+afterAll(() => void vi.resetModules());
 
 it("a refused login offers to edit the connection, and gives no advice on starting the server", async () => {
   stubApi({});
