@@ -11,9 +11,13 @@ import { isSessionOver, useIsSessionOver } from "./session-end";
 const USER_KEY = "redlock-console:user";
 const RECHECK_MS = 3000;
 
+/** The last check got no answer, so the page may still show what another user must not see. */
+let isUnchecked = false;
+
 /** Reloads the page if the session now has another user or other permissions. Resumes it if they are the same. */
 export async function checkSession(pageUser: Person): Promise<void> {
   const me = await call("GET /me", {}).catch(() => null);
+  isUnchecked = me === null;
   if (me === null) return;
   if (encodeUser(me) !== encodeUser(pageUser)) {
     isSessionOver.set(true);
@@ -39,7 +43,7 @@ export function useSessionWatch(pageUser: Person): void {
     // A logout leaves the page, and a login loads a page or changes `isOver`.
     window.addEventListener("pagehide", announce, { signal: listeners.signal });
     announce();
-    const timer = isOver ? setInterval(checkIfVisible, RECHECK_MS) : undefined;
+    const timer = setInterval(() => (isOver || isUnchecked) && checkIfVisible(), RECHECK_MS);
     return () => {
       clearInterval(timer);
       listeners.abort();
