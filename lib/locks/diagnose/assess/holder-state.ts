@@ -42,12 +42,6 @@ export function isRenewed(facts: LockFacts): boolean {
   return wasRenewed && !isGone && detectStoppedRenewal(facts) !== true;
 }
 
-/** Whether the TTL is set again regularly, so that the lock will not expire. */
-export function keepsRenewing(facts: LockFacts): boolean {
-  const renewal = findHolderState(facts)?.renewal;
-  return renewal === "renewing" || renewal === "ttl_reset";
-}
-
 /**
  * Whether enough renewals were seen to know their interval. A single interval is measured too short if the console read
  * its start late.

@@ -5,7 +5,7 @@ import { ISSUES_OF_ALERT, type PendingAlert } from "@/lib/contract";
 import { assess, HOLDER_ISSUES } from "./assess";
 import { CLEARS_LATE_MS, CLEARS_SOON_MS } from "./conditions/stuck";
 import { type Assessment, isHeld, type LockFacts, measureTimeLeft } from "./facts";
-import { keepsRenewing } from "./holder-state";
+import { findHolderState } from "./holder-state";
 import { isProgressing } from "./progress";
 
 const HORIZON_MS = 366 * 86_400_000;
@@ -42,6 +42,12 @@ function findAlertMs(facts: LockFacts): number | null {
 function isAlerting(facts: LockFacts): boolean {
   const { issue } = assess(facts);
   return issue?.severity === "critical" && !issue.isUnconfirmed && ALERTING.includes(issue.kind);
+}
+
+/** Whether the TTL is set again regularly, so that the lock will not expire. */
+function keepsRenewing(facts: LockFacts): boolean {
+  const renewal = findHolderState(facts)?.renewal;
+  return renewal === "renewing" || renewal === "ttl_reset";
 }
 
 /** The facts after some time in which waiters keep waiting, and the holder keeps renewing or reporting if it does now. */

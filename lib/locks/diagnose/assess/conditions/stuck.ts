@@ -14,7 +14,6 @@ import {
   measureTimeLeft,
   type Rating,
 } from "../facts";
-import { keepsRenewing } from "../holder-state";
 import { findStuckLimitMs, hasBaseline, RECHECK_MS_MIN } from "../limits";
 
 /** Waiting behind one holder is a warning after this time. */
@@ -75,9 +74,10 @@ export function rateStuck(facts: LockFacts, found: DetectedConditions): Rating {
   const { previous, waiting, trace, hold } = facts;
   const isAbandoned = hasUnexplained(found, ...ABANDONED);
   const patienceMs = isAbandoned && !waiting?.count && !trace?.isBlocking ? CLEARS_LATE_MS : CLEARS_SOON_MS;
+  const mayBeRenewed = hold.renewals > 0 && facts.now < (hold.rhythm?.lateAt ?? Number.POSITIVE_INFINITY);
   // The other holders of a shared lock keep extending its key.
   const clears =
-    facts.purpose !== "shared" && (isAbandoned || !keepsRenewing(facts)) && measureTimeLeft(facts) <= patienceMs;
+    facts.purpose !== "shared" && (isAbandoned || !mayBeRenewed) && measureTimeLeft(facts) <= patienceMs;
   const wasCritical = hold.wasCritical || (previous?.status === "stuck" && previous.issue?.severity === "critical");
   return { status: "stuck", severity: clears && !wasCritical ? "warning" : "critical" };
 }
