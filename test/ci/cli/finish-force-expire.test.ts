@@ -60,7 +60,8 @@ test("the command after a partial result deletes only the missed key, and a plai
   expect(printed).not.toContain("repeat");
   expect((await run([...target(), "--dry-run"])).text).toContain("This may be a new holder");
   const finish = findCommand(printed, "--old-keys-only");
-  expect(await run(finish)).toMatchObject({ code: 0 });
+  const finished = await run(finish);
+  expect(finished.code, finished.text).toBe(0);
   expect(await nodes.values(job())).toEqual(SUCCESSOR_ONLY);
   expect(await run(finish)).toMatchObject({ code: 1, text: expect.stringContaining("No old key is left") });
   expect(await nodes.values(job())).toEqual(SUCCESSOR_ONLY);
