@@ -76,9 +76,9 @@ function pivot(rows, column, cellOf) {
   });
 }
 
-function acquiresOf({ perSecond, neverSettled }) {
+function acquiresOf({ perSecond, neverSettled, refusedAfterMs }) {
   if (perSecond > 0) return figure(perSecond);
-  return neverSettled > 0 ? "no reply" : "fails immediately";
+  return neverSettled > 0 ? "no reply" : `fails after ${figure(refusedAfterMs)} ms`;
 }
 
 function figure(value) {
