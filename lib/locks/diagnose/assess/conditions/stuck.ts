@@ -76,8 +76,7 @@ export function rateStuck(facts: LockFacts, found: DetectedConditions): Rating {
   const patienceMs = isAbandoned && !waiting?.count && !trace?.isBlocking ? CLEARS_LATE_MS : CLEARS_SOON_MS;
   const mayBeRenewed = hold.renewals > 0 && facts.now < (hold.rhythm?.lateAt ?? Number.POSITIVE_INFINITY);
   // The other holders of a shared lock keep extending its key.
-  const clears =
-    facts.purpose !== "shared" && (isAbandoned || !mayBeRenewed) && measureTimeLeft(facts) <= patienceMs;
+  const clears = facts.purpose !== "shared" && (isAbandoned || !mayBeRenewed) && measureTimeLeft(facts) <= patienceMs;
   const wasCritical = hold.wasCritical || (previous?.status === "stuck" && previous.issue?.severity === "critical");
   return { status: "stuck", severity: clears && !wasCritical ? "warning" : "critical" };
 }
