@@ -234,6 +234,14 @@ test("at maxclients, a key without a TTL goes only if an active holder is accept
   expect(accepted.format()).toContain("confirmation by console: expired");
 });
 
+test("a contender's key with the very end of an accepted holder's last renewal is the exception", async () => {
+  const score = new Score();
+  const setup = { nodeCount: 3, start: "missed", acceptsActive: true, ttl: "short" } as const;
+  await playScript({ ...USUAL, ...setup, events: [["c before confirmation", "failover"]] }, score);
+  await expectNoFindings(score, 1);
+  expect(score.counts[EXCEPTED_DELETION]).toBe(1);
+});
+
 test("the checker notices if an accepted holder's key goes although it was seen gone", async () => {
   const score = new Score();
   const script = { ...USUAL, acceptsActive: true, events: [["a before confirmation", "slow handover"]] } as const;

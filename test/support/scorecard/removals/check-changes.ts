@@ -127,6 +127,7 @@ function checkDeletions(confirmation: Confirmation): void {
   const shown = listShownKeys(preview);
   const isLater = (key: TrueKey) => shown.every(({ hold }) => hold !== key.hold);
   if (acceptsActive) {
+    world.truth.acceptedKeys.push(...action.changed);
     score.count("confirmations that accept an active holder");
     score.count("accepted: a later holder that was not seen to follow another", action.changed.some(isLater));
   }
@@ -160,7 +161,10 @@ function judgeOldKey(confirmation: Confirmation, key: TrueKey): string {
   const { world, action } = confirmation;
   const previews = listConfirmed(world, action.lock, key, action.until).filter((each) => !isSpared(world, each, key));
   if (previews.some((each) => isOldFor(world, each, key))) return "right";
-  const shown = previews.flatMap((each) => each.shown);
+  const accepted = world.truth.acceptedKeys.filter(
+    ({ lock, fingerprint }) => lock === key.lock && fingerprint === key.fingerprint,
+  );
+  const shown = [...previews.flatMap((each) => each.shown), ...accepted];
   return isExcepted(confirmation, shown, key) ? "excepted" : "a later hold's key as an old key";
 }
 

@@ -85,6 +85,8 @@ export class Truth {
   /** The console knows nothing of the writes before this time. */
   consoleStartedAt = 0;
   readonly removals: TrueRemoval[] = [];
+  /** The keys that went with an accepted holder. They may have other ends than its preview showed. */
+  readonly acceptedKeys: TrueKey[] = [];
   /** The later holds that a force-expire took for the previewed one, or was allowed to. Finish may delete their keys. */
   readonly laterTargets = new Set<string>();
   /** The keys that were released or force-expired. */
