@@ -63,6 +63,7 @@ function isAbout(build: Build, resource: string, maySee: KeyFilter): Expression<
 function mayNameSession(column: string): Expression<SqlBool> {
   const name = sql.ref(column);
   return sql<SqlBool>`((LENGTH(${name}) >= 20 AND (LOWER(${name}) LIKE '%sess%' OR LOWER(${name}) LIKE '%sid:%'))
+    OR ${name} LIKE '%*________________%'
     OR (LENGTH(${name}) >= 27 AND REPLACE(${name}, '_LOCK', '') <> ${name}))`;
 }
 

@@ -4,6 +4,7 @@
 import { hash } from "node:crypto";
 import {
   codedIdOf,
+  maskIds,
   maySeeEveryKey,
   maySeeKey,
   type Reader,
@@ -19,6 +20,8 @@ const MAY_NAME_SESSION = /sess|sid[:%]|_LOCK|~|\*\S{16}/i;
 const SESSION_WORD = /(?:(?<![A-Za-z])|%3A|PHP|php|J)(?:sess|SESS|sid:|SID:)|Sess/;
 /** phpredis appends `_LOCK` to a session's ID, whatever prefix is configured. */
 const PHP_SESSION_LOCK = /[A-Za-z\d,-]{22}_LOCK(?![A-Za-z\d])/;
+/** A pattern, alone or as a silence's cause, whose first wildcard may stand for a session's prefix. No family begins so. */
+const OPEN_START = /^(?:pattern:)?\*(?=[A-Za-z\d+/])/;
 const UUID = /[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}/i;
 const ID_LENGTH_MIN = 16;
 /** The characters of session IDs. A run can include words of the name, as in `session_lock_ID`. */
@@ -73,15 +76,18 @@ function maskWord(word: string, maySee: MaySee, hide: Hide): string {
 
 function maskName(name: string, maySee: MaySee, hide: Hide): string {
   if (maySee(name)) return name;
+  const start = OPEN_START.exec(name)?.[0];
+  if (start) return maskName(name.replace(start, "sess:"), () => false, hide).replace("sess:", start);
   const masked = replaceSessionIds(name, hide);
   const isSession = SESSION_WORD.test(name) || (PHP_SESSION_LOCK.test(name) && !UUID.test(name));
-  // In a pattern, a wildcard may stand for the word that would show a session.
-  const from = isSession ? 0 : masked.indexOf("*");
-  if (from < 0) return masked;
+  const wildcardAt = masked.indexOf("*");
+  if (!isSession && wildcardAt < 0) return masked;
   return masked.replace(RUN, (run, at: number) => {
     const { start, core } = findCore(run);
     const isRandom = UUID.test(core) || isScrambled(core) || (/[a-z\d]{12}/i.test(core) && !WORDS.test(core));
-    if (at < from || core.length < ID_LENGTH_MIN || !isRandom || MASKED.test(run)) return run;
+    // After any other wildcard, only what no family would keep: the words of its names must stay readable.
+    if (!isSession && (at < wildcardAt || maskIds(core) === core)) return run;
+    if (core.length < ID_LENGTH_MIN || !isRandom || MASKED.test(run)) return run;
     return run.slice(0, start) + hide(core) + run.slice(start + core.length);
   });
 }

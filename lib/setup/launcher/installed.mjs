@@ -3,7 +3,7 @@ import { enableCompileCache } from "node:module";
 import { join } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
 import { PLACEHOLDER } from "../build-path.mjs";
-import { cacheRoot } from "../cache.mjs";
+import { cacheRoot, isOwnFolder } from "../cache.mjs";
 import { endWithSignals } from "../children.mjs";
 import { printError, surviveClosedOutput } from "../sentences.mjs";
 import { findCliProgram } from "./program.mjs";
@@ -26,8 +26,8 @@ export async function launch(words) {
   process.env.NODE_ENV = "production";
   globalThis.__redlockPrograms = ROOT;
   endWithNpm();
-  // Not Node's default, the temporary folder, where other users could plant code. If it cannot be written, none is used.
-  enableCompileCache(`${cacheRoot()}/compiled`);
+  // Others could plant code in Node's default, the temporary folder, and in the home folder that `sudo` passes on.
+  if (isOwnFolder(cacheRoot())) enableCompileCache(`${cacheRoot()}/compiled`);
   try {
     const { main } = await import(pathToFileURL(COMMANDS).href);
     process.exit(await main(words, { root: ROOT, installed: true, program: findCliProgram(), dev: false, prepare }));

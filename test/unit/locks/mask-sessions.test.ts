@@ -48,6 +48,9 @@ test.for([
   "NightlyReport-Generation-Job_LOCK",
   "PHPREDIS_SESSION:*_LOCK",
   `lock:assessment:${UUID}`,
+  "tenant:*:SendSMSNotifications",
+  "user:*:RefreshOAuthToken",
+  "account:*:recalculatebalances",
   `tenant:${UUID}:*:nightly-report-generation`,
   `ORDER_${UUID}_LOCK`,
   `laravel_database_laravel_cache_:report:${UUID}`,
@@ -90,4 +93,8 @@ test("a metric's label has no session ID", () => {
   const series = [{ labels: { pattern: `lock:session:${PHP}` }, value: 1 }];
   const text = expositionOf([{ name: "holds", type: "gauge", help: "Holds.", series }]);
   expect(text).toMatch(/holds\{pattern="lock:session:hidden-[\da-f]{12}"\} 1/);
+});
+
+test.for(SESSION_FORMATS)("a pattern with the ID of %s does not show it", async ([, ids]) => {
+  for (const id of await fc.sample(ids, { numRuns: 100, seed: 1 })) expect(maskSessions(`*${id}*`)).not.toContain(id);
 });
