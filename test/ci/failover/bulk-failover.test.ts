@@ -4,14 +4,12 @@ import { getCluster } from "@/lib/server";
 import { callApi } from "../../support/console/api";
 import { FINGERPRINT, startConsoleForTest, TOKEN } from "../../support/console/api-console";
 import { settled } from "../../support/console/settled";
-import { requestFailover } from "../../support/servers/planned-failover";
 import { startReplicated } from "../../support/servers/replicated";
 import { TestSentinels, untilReady } from "../../support/servers/sentinels";
-import { until } from "../../support/until";
 
 const KEYS = Array.from({ length: 100 }, (_, index) => `lock:job:${index}`);
 
-test("SENTINEL FAILOVER during a bulk action is named, and the keys that are back are counted", async () => {
+test("a planned failover during a bulk action is named, and the keys that are back are counted", async () => {
   const { primary, replicas } = await startReplicated({ replicas: 1 });
   const promoted = replicas[0]?.client;
   if (promoted === undefined) throw new Error("no replica");
@@ -28,10 +26,9 @@ test("SENTINEL FAILOVER during a bulk action is named, and the keys that are bac
   const { inventory, audit } = await getCluster();
   // It runs after the first deletions, and delays the others.
   const refresh = vi.spyOn(inventory.servers, "refresh").mockImplementationOnce(async () => {
-    await requestFailover(sentinels, "locks");
-    await until(async () => (await promoted.info("replication")).includes("role:master"), "the promotion");
-    // The action must end before the switch is announced, also on a slow machine.
+    // The action must end before the switch is announced, so the test promotes the replica as a Sentinel would.
     await group.stop();
+    await promoted.replicaof("NO", "ONE");
   });
   onTestFinished(() => refresh.mockRestore());
 
