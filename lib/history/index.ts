@@ -22,7 +22,7 @@ export { readServerEvents } from "./past/server-events";
 export { AUDIT_SPOOL_FOLDER, AuditSpool, importAuditFile } from "./pending/audit-spool";
 export { identifyDatabase, listFiles as listPendingFiles, writeDurably } from "./pending/files";
 export { HistorySpool } from "./pending/history-spool";
-export { BUCKET_MS, type Measurement, MeasurementRecorder } from "./recording/measurements";
+export { BUCKET_MS, type Measurement, MeasurementRecorder, PROBLEM_LOCKS_MAX } from "./recording/measurements";
 export { RetentionClock } from "./recording/retention-clock";
 export { findLargeAuditLog, trimStore } from "./recording/trim";
 export { trimHistory } from "./recording/trim-history";

@@ -8,6 +8,7 @@ import {
   LearnedSync,
   MeasurementRecorder,
   PossibleHolderWriter,
+  PROBLEM_LOCKS_MAX,
   RetentionClock,
   trimHistory,
   trimStore,
@@ -17,8 +18,6 @@ import { limitHeapGrowth } from "./heap-growth";
 import { type OpenRecord, storePlaceOf } from "./record";
 import { log } from "./telemetry/log";
 
-/** Locks with a problem that are written each time: the worst ones. */
-const PROBLEM_LOCKS_MAX = 500;
 /** Changes of several nodes within this time are written together, milliseconds. */
 const SETTLE_MS = 500;
 const SLOW_WRITE_MS = 1000;

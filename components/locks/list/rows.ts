@@ -34,7 +34,7 @@ export interface RowProps {
 
 export const GONE_WORDS: Readonly<Record<Gone, string>> = {
   ended: "ended",
-  succeeded: "ended · held again",
+  succeeded: "ended · new key",
   unlisted: "no longer listed",
   unloaded: "not updated",
 };

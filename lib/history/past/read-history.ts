@@ -2,7 +2,7 @@ import { sql } from "kysely";
 import { EVERY_KEY, type FamilyOf, type History, type HistoryKind, type KeyFilter, maskIds } from "@/lib/contract";
 import type { Store } from "@/lib/database";
 import type { ActionFilter } from "../audit/action-filter";
-import { BUCKET_MS } from "../recording/measurements";
+import { BUCKET_MS, PROBLEM_LOCKS_MAX } from "../recording/measurements";
 import { countReleaseRequests, readFreedLocks } from "./actions";
 import { findDefaultStart } from "./default-range";
 import { readDeleted } from "./deleted";
@@ -20,6 +20,10 @@ const STEPS_MAX = 1440;
 const CUT = {
   cause: "limit",
   text: "This range has too many events, so older ones may be missing. Choose a shorter one.",
+} as const;
+const CROWDED = {
+  cause: "limit",
+  text: `At times, over ${PROBLEM_LOCKS_MAX} locks had an issue, and only the worst were recorded. Others may be missing, or seem to have recovered.`,
 } as const;
 
 /** A query of the history. `kind` and the fields of `ActionFilter` filter only the events. */
@@ -62,8 +66,10 @@ export async function readHistory(
   );
   const sources = { stepMs, failures, stuck, outages, gaps, doubleHolders, serverEvents, reruns, limitedKinds };
   const { events, isCut } = await eventsIn(store, asked, sources);
+  const crowded = (await wasCrowded(store, asked)) ? [CROWDED] : [];
   const omissions = [
     ...(isCut ? [CUT] : []),
+    ...crowded,
     ...describeDeletions(asked, deleted, tz).map((text) => ({ cause: "deleted" as const, text })),
   ];
   // This comes from the audit log, which everybody may see, so `maySee` does not apply.
@@ -78,9 +84,17 @@ export async function readHistory(
     ...lanes,
     defaultFrom,
     events,
-    summary: summaryOf(asked, happened, tz),
+    summary: [summaryOf(asked, happened, tz), ...crowded.map(({ text }) => text)].join(" "),
     ...(omissions.length > 0 && { omissions }),
   };
+}
+
+async function wasCrowded({ database, ownRows }: Store, { from, to }: Range): Promise<boolean> {
+  const { rows } = await sql`SELECT 1 FROM ${sql.table("lock_counts")}
+    WHERE ${ownRows()} AND at > ${from - BUCKET_MS} AND at <= ${to} AND problems > ${PROBLEM_LOCKS_MAX} LIMIT 1`.execute(
+    database,
+  );
+  return rows.length > 0;
 }
 
 async function locksIn({ database, ownRows }: Store, { from, to }: Range, stepMs: number): Promise<History["locks"]> {

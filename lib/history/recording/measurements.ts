@@ -30,6 +30,8 @@ export interface Measurement {
 
 /** The period that one row of `lock_counts` covers. */
 export const BUCKET_MS = 10_000;
+/** The locks with a problem that one measurement has: the worst ones. */
+export const PROBLEM_LOCKS_MAX = 500;
 /** A longer pause between two measurements ends the run, and leaves a gap in the history. */
 const PAUSE_MS_MAX = 3 * BUCKET_MS;
 /** Rows that may wait for the database. */

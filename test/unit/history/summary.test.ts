@@ -219,3 +219,15 @@ test("a history says when it has only the newest events of a kind that was asked
     expect(await findCauses(filter)).toBeUndefined();
   await store.close();
 });
+
+test.each([
+  [500, false],
+  [501, true],
+])("with %d issues at once, a history says that it lacks some: %s", async (problems, isSaid) => {
+  const store = await Store.open(filePlace(), OWNER);
+  await writeMeasurement(new MeasurementRecorder(store), measurement(NOW, { problems }));
+  const { omissions = [], summary } = await readHistory(store, { from: NOW, to: NOW + 60_000, tz: "UTC" }, NOW);
+  const texts = [omissions[0]?.text ?? "", summary];
+  expect(texts.map((text) => text.includes("only the worst were recorded"))).toEqual([isSaid, isSaid]);
+  await store.close();
+});

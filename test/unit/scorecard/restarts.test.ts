@@ -179,6 +179,18 @@ test.each([
 });
 
 test.each([
+  [150_000, "not_yet not_yet yes"],
+  [200, "yes yes yes"],
+])("if one key of an hour's lock ends %d ms early, the restart checks say: %s", async (earlyMs, answers) => {
+  const { simulation, startAt } = simulate(3);
+  simulation.at(1, () => simulation.onNodes("ab", (node) => node.set(LOCK, TOKEN, 3_600_000)));
+  simulation.at(1, () => simulation.masters[2]?.set(LOCK, TOKEN, 3_600_000 - earlyMs));
+  const { inventory, readAt } = await startAt(0);
+  await readAt(20);
+  expect((await checkRestarts(simulation, inventory)).map(({ answer }) => answer)).toEqual(answers.split(" "));
+});
+
+test.each([
   ["renews", { ttl: 8, renewEvery: 2 }, true],
   ["does not renew", { ttl: 600 }, false],
 ])(

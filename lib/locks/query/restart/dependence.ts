@@ -4,9 +4,10 @@ import type { LockRow } from "../../diagnose/rows/row";
 import { isRenewedOnMinority } from "../../holds/verdict/claims";
 import { earliestEnd, type KeyState, latestEnd, type NodeKeyState } from "../../observe/mirror/key-state";
 
-/** The keys of one acquire or renewal expire within this time of each other, or this share of the TTL left. */
+/** The keys of one acquire or renewal expire within this time of each other. */
 const EXPIRY_SPREAD_MS = 250;
-const EXPIRY_SPREAD_SHARE = 0.05;
+/** Holders allow for a clock drift of this share of the TTL, so they do not rely on the last of it. */
+const EXPIRY_SPREAD_SHARE = 0.01;
 
 /** The nodes, as a restart of one server divides them. */
 export interface RestartScope {
