@@ -82,8 +82,9 @@ test("commands that arrive after the client has given up are shown with their de
   const { findings, joined } = await trace(() =>
     repeat(3, async () => {
       const token = randomUUID();
+      // The delay must exceed the error of the nodes' clock readings, which grows on a busy machine.
       for (const [nodes, pauseMs] of [
-        ["ab", 130],
+        ["ab", 1000],
         ["cde", 0],
       ] as const) {
         await worker.acquire(nodes, token);
