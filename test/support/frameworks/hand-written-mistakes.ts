@@ -171,5 +171,8 @@ export function writePrograms(seed: number, hasDelex: boolean): Record<string, P
       ],
     },
   };
-  return Object.fromEntries(Object.entries(programs).map(([name, program]) => [name, { key, ...program }]));
+  // The programs share their tokens, so on one key the console would take their holds for the same one.
+  const onOwnKey = (program: object, index: number): Program =>
+    JSON.parse(JSON.stringify({ key, ...program }).replaceAll(key, key.replace(`${seed}`, `${100 * seed + index}`)));
+  return Object.fromEntries(Object.entries(programs).map(([name, program], index) => [name, onOwnKey(program, index)]));
 }
