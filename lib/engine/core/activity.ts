@@ -19,8 +19,10 @@ export function trackWait(engine: Engine, resources: readonly string[], settings
 /**
  * Tells `Identity` of a release that cannot be seen on the nodes, because they no longer have the lock or cannot be
  * reached.
+ *
+ * @param isLoss see `LateRelease`
  */
-export function reportLateRelease(holding: Holding, calledAt: MonotonicMs): void {
+export function reportLateRelease(holding: Holding, calledAt: MonotonicMs, isLoss = false): void {
   const { clock, identity, lockNodes, lines } = holding.engine;
   if (identity === undefined || lines.isClosed) return;
   const { label = null, intent = null } = holding.settings;
@@ -33,6 +35,7 @@ export function reportLateRelease(holding: Holding, calledAt: MonotonicMs): void
     fingerprint,
     heldMs: Math.round(calledAt - holding.grantedAt),
     releasedMsAgo: clock.now() - calledAt,
+    ...(isLoss && { isLoss }),
   });
 }
 

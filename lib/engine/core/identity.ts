@@ -44,7 +44,7 @@ export interface Identity {
   recordExtensionByToken?(key: LockKey, ttlMs: number, nodes: readonly LockNode[]): void;
   /** A release or a takeover has shown that the lock is gone. Called before the caller learns of it. Must not throw. */
   recordRelease?(key: LockKey): void;
-  /** The holder is releasing a lock whose validity has ended. Called once per lock. Must not throw. */
+  /** The holder is releasing a lock whose validity has ended, or has found it lost. Called once for each. Must not throw. */
   recordLateRelease(release: LateRelease): void;
   /** Null when the holder is not identified. */
   findHolder(resource: string, fingerprint: Fingerprint, nodes: readonly LockNode[]): Promise<HolderClient | null>;
@@ -81,6 +81,8 @@ export interface LateRelease extends CallReport {
   readonly heldMs: number;
   /** The time since the call of `release`. */
   readonly releasedMsAgo?: number;
+  /** It is no release: the holder's check has found the keys gone. The times are those of that check. */
+  readonly isLoss?: boolean;
 }
 
 /** One waiting call. */

@@ -1,6 +1,7 @@
 // The holder's side of the guard mode `auto`: checks the keys of held locks once a second, reclaims them in the grace
 // period after a restart, and ends a lock that fewer than a quorum last confirmed.
 
+import { reportLateRelease } from "./activity";
 import type { Engine } from "./engine";
 import { describeBallots, LockLostError } from "./errors";
 import { coveringTtlMs, healOne } from "./extension";
@@ -274,6 +275,9 @@ function judge({ checked, startedAt }: Round): void {
       ({ answer, reclaimUntil = Number.POSITIVE_INFINITY }) => answer.kind === "extended" && clock.now() < reclaimUntil,
     );
     if (confirmed.length < quorum) {
+      // To a console, keys that vanish look released unless their holder says otherwise.
+      const denials = keys.filter(({ answer }) => answer.kind === "missing" || answer.kind === "refused");
+      if (denials.length > nodes.length - quorum) reportLateRelease(holding, clock.now(), true);
       holding.lose(toLossError(lock));
       continue;
     }

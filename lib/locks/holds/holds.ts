@@ -37,6 +37,7 @@ import { type HoldEntry, HoldTable } from "./records/hold-table";
 import { HoldLedger } from "./records/ledger";
 import { readAction, readRestored, type TokenRemoval } from "./removals/operator-actions";
 import {
+  CLAIMS_FOR_PROOF,
   createEstimatedState,
   createState,
   type HoldState,
@@ -451,7 +452,8 @@ export class Holds {
           record.provenFrom !== null &&
           this.table.listPast(resource).length === 0
         : report.kind === "claim" || report.at < (finishedAt ?? record.releasedAt) + TIMING_ERROR_MS;
-    if (!isRepeated) this.#step(entry, report, now);
+    // A loss may be reported together with the release that followed it.
+    if (report.kind === "loss" ? entry.hold.claims < CLAIMS_FOR_PROOF : !isRepeated) this.#step(entry, report, now);
   }
 
   /**

@@ -9,6 +9,8 @@ import type { RenewalTimes } from "./validity/renewal-times";
 
 /** How many of its latest items `append` keeps in a list of a hold. */
 export const ENTRIES_MAX = 10;
+/** One claim after a hold's end may have crossed its release. */
+export const CLAIMS_FOR_PROOF = 2;
 export const NONE: readonly never[] = [];
 
 /** What the nodes showed when a hold ended. Its cause may only be learned later. */
@@ -59,7 +61,7 @@ export interface HoldDraft {
   hasChangedValue: boolean;
   /** When a reading first showed its quorum. */
   quorumAt: number | null;
-  /** How many of its client's reports listed it after its end, and the time of the last. */
+  /** How many of its client's reports listed it after its end, and the time of the last. A reported loss counts as proof. */
   claims: number;
   claimedAt: number | null;
   /** When its client released it, also if that was in time and the keys stayed. */

@@ -11,7 +11,7 @@ import { applyConnections, applyRefusals, applyTracedStart, findAlarmingClose } 
 import { copyState } from "./apply/copy";
 import type { Observation } from "./observation";
 import { proveActivity, proveByReport } from "./overlaps/proven-span";
-import { append, type HoldDraft, type HoldState, isLasting } from "./state";
+import { append, CLAIMS_FOR_PROOF, type HoldDraft, type HoldState, isLasting } from "./state";
 
 export type HoldEvent =
   | { readonly kind: keyof typeof EVENTS }
@@ -62,6 +62,11 @@ function apply(hold: HoldDraft, observation: Observation, disruptions: readonly 
       hold.record.client ??= observation.client;
       proveByReport(hold, observation);
       applyClaim(hold, observation.at);
+      explainEnd(hold, disruptions);
+      break;
+    case "loss":
+      hold.record.client ??= observation.client;
+      hold.claims = Math.max(hold.claims, CLAIMS_FOR_PROOF);
       explainEnd(hold, disruptions);
       break;
     case "late_release":

@@ -14,6 +14,8 @@ const NodeRedlock = createRequire(import.meta.url)("redlock-5").default;
 const LOCK = "lock:payroll";
 const TTL_MS = 300_000;
 const PATIENT = { timeout: 20_000 };
+/** With its default guard, the engine reclaims a lock after a restart, and notices other losses itself. */
+const UNGUARDED = { guard: { mode: "off" } };
 const CACHE = ["--maxmemory", "4mb", "--maxmemory-policy", "volatile-lru"];
 
 async function startServers(count: number, args: readonly string[] = []) {
@@ -52,7 +54,7 @@ describe.each(["engine", "node-redlock"])("%s", { timeout: 60_000 }, (library) =
 
   async function hold(
     servers: readonly TestServer[],
-    { url = "", options = {}, notifies = true, before = async () => {} } = {},
+    { url = "", options = {}, settings = {}, notifies = true, before = async () => {} } = {},
   ) {
     const console = await watch(url ? [url] : servers.map((each) => each.url), notifies);
     const acquire = (settings = {}) => {
@@ -63,7 +65,7 @@ describe.each(["engine", "node-redlock"])("%s", { timeout: 60_000 }, (library) =
       return new (isEngine ? Redlock : NodeRedlock)(clients, settings).acquire([LOCK], TTL_MS);
     };
     await before();
-    const lock = await acquire();
+    const lock = await acquire(settings);
     await expect.poll(console.holds, PATIENT).toMatchObject([{ end: null }]);
     return { ...console, lock, acquire };
   }
@@ -84,7 +86,7 @@ describe.each(["engine", "node-redlock"])("%s", { timeout: 60_000 }, (library) =
 
     const startedAt = Date.now();
     // The restart guard would keep the second client out.
-    const second = await acquire({ guard: { mode: "off" } });
+    const second = await acquire(UNGUARDED);
     await expect
       .poll(() => incidents.list(), PATIENT)
       .toMatchObject([{ cause: { kind: cause }, oldHolderActiveAt: undefined }]);
@@ -103,7 +105,7 @@ describe.each(["engine", "node-redlock"])("%s", { timeout: 60_000 }, (library) =
     [5, []],
   ])("an empty restart loses the lock: %d nodes %j", async (count, args) => {
     const servers = await startServers(count, args);
-    const held = await hold(servers);
+    const held = await hold(servers, { settings: UNGUARDED });
     await Promise.all(servers.slice(0, 3).map((server) => server.restart()));
     await expectLoss(held, "restart", "restarted", /appendfsync/);
   });
@@ -113,6 +115,7 @@ describe.each(["engine", "node-redlock"])("%s", { timeout: 60_000 }, (library) =
     const down = servers.slice(3);
     const { holds, detail, lock, inventory } = await hold(servers, {
       options: { maxRetriesPerRequest: 0 },
+      settings: lostBy === "restart" ? UNGUARDED : {},
       before: async () => void (await Promise.all(down.map((server) => server.kill()))),
     });
     await (lostBy === "restart" ? servers[0].restart() : servers[0].client.flushall());
@@ -147,6 +150,7 @@ describe.each(["engine", "node-redlock"])("%s", { timeout: 60_000 }, (library) =
     const port = group[0]?.port;
     const held = await hold([primary], {
       url: `sentinel://127.0.0.1:${port}/main`,
+      settings: UNGUARDED,
       options: { name: "main", sentinels: [{ host: "127.0.0.1", port }] },
       before: async () => {
         await primary.client.call("ACL", "SETUSER", "default", "-psync", "-sync");
@@ -202,7 +206,7 @@ describe.each(["engine", "node-redlock"])("%s", { timeout: 60_000 }, (library) =
 
   test("a read-only console leaves the holder unaware, which is critical if it reports that", async () => {
     const [server] = await startServers(1);
-    const { lock, detail } = await hold([server], { notifies: false });
+    const { lock, detail } = await hold([server], { notifies: false, settings: UNGUARDED });
     if (isEngine) await expect.poll(async () => (await detail()).holder?.client?.status, PATIENT).toBe("responsive");
     await server.client.flushall();
     await expect.poll(detail, PATIENT).toMatchObject({ status: "lost", severity: isEngine ? "critical" : "warning" });

@@ -168,6 +168,17 @@ export class ProcessClient {
       .flatMap((presence) => presence.listLateReleases().map((call) => ({ call, host: presence.host })))
       .filter(({ call, host }) => hasKey(call, host, resource))
       .sort((a, b) => b.call.releasedMsAgo - a.call.releasedMsAgo);
+    // Reversed twice, so that the newest are kept.
+    const { losses, releases = [] } = Object.groupBy(
+      truncate(lateReleases.reverse(), SHORT_LIST_SHARE, ({ call, host }) => ({
+        ...describeCall(call, host),
+        fingerprint: call.fingerprint,
+        releasedMsAgo: call.releasedMsAgo,
+        heldMs: call.heldMs,
+        isLoss: call.isLoss,
+      })).reverse(),
+      ({ isLoss }) => (isLoss ? "losses" : "releases"),
+    );
     return {
       kind: "report",
       id,
@@ -191,13 +202,8 @@ export class ProcessClient {
         waitingMs: Math.round(call.waitingMs),
         isFair: call.isFair,
       })),
-      // Reversed twice, so that the newest are kept.
-      lateReleases: truncate(lateReleases.reverse(), SHORT_LIST_SHARE, ({ call, host }) => ({
-        ...describeCall(call, host),
-        fingerprint: call.fingerprint,
-        releasedMsAgo: call.releasedMsAgo,
-        heldMs: call.heldMs,
-      })).reverse(),
+      lateReleases: releases,
+      losses,
       serverLists: truncate(listServers(engines, presences), SERVER_LISTS_SHARE, (list) => list),
       hasExactTimes: true,
       holdCount: holds.length,

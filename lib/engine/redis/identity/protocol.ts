@@ -139,6 +139,8 @@ export interface ClientReport {
   readonly waits: readonly ReportedWait[];
   /** Those of the last 90 seconds; the newest if there are too many. */
   readonly lateReleases: readonly ReportedLateRelease[];
+  /** The same for locks that its checks have found lost. Their times are those of the check. */
+  readonly losses?: readonly ReportedLateRelease[] | undefined;
   /** Of its engines that use this server. */
   readonly serverLists: readonly ServerList[];
   /** Totals, which exceed the lengths of truncated lists. */
@@ -248,6 +250,11 @@ const HOLD = object<ReportedHold>({
   checks: optional(object({ msAgo: isCount, count: isCount })),
 });
 
+const LATE_RELEASES = list(
+  object<ReportedLateRelease>({ ...CALL, fingerprint: isFingerprint, releasedMsAgo: isCount, heldMs: isCount }),
+  ENTRIES_MAX,
+);
+
 const REPLIES = [
   object<ClientReport>({
     kind: oneOf("report"),
@@ -265,10 +272,8 @@ const REPLIES = [
       }),
       ENTRIES_MAX,
     ),
-    lateReleases: list(
-      object<ReportedLateRelease>({ ...CALL, fingerprint: isFingerprint, releasedMsAgo: isCount, heldMs: isCount }),
-      ENTRIES_MAX,
-    ),
+    lateReleases: LATE_RELEASES,
+    losses: optional(LATE_RELEASES),
     holdCount: isCount,
     waitCount: isCount,
   }),

@@ -7,7 +7,7 @@
 
 import { type HoldRecord, INCIDENT_CAUSES, type IncidentCause, type Loss, type LossCause } from "@/lib/contract";
 import type { ServerDisruption } from "../../observe/servers/server-disruption";
-import type { Ending, HoldState } from "../state";
+import { CLAIMS_FOR_PROOF, type Ending, type HoldState } from "../state";
 import { type Fate, findFate } from "./fates";
 
 /** A release reaches all nodes within this time. */
@@ -115,7 +115,7 @@ export function findReadEnd(
  */
 function applyClaims(fate: Fate, claims: number): Fate {
   const { kind, disruption, key } = fate;
-  if (claims < (disruption?.event && kind !== "evicted" ? 1 : 2) || key.at >= key.endAt) return fate;
+  if (claims < (disruption?.event && kind !== "evicted" ? 1 : CLAIMS_FOR_PROOF) || key.at >= key.endAt) return fate;
   return { ...fate, kind: kind === "released" || kind === "unknown" ? "deleted" : kind, isDoubtful: false };
 }
 

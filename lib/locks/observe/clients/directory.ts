@@ -37,11 +37,12 @@ export interface HolderFacts {
 }
 
 /**
- * A client's statement about one hold: that it still held the lock (`claim`), or that it released the lock without the
- * nodes showing that (`late_release`). The same statement can arrive several times. Times are monotonic milliseconds.
+ * A client's statement about one hold: that it still held the lock (`claim`), that it found the keys gone (`loss`), or
+ * that it released the lock without the nodes showing that (`late_release`). The same statement can arrive several
+ * times. Times are monotonic milliseconds.
  */
 export interface HoldReport {
-  readonly kind: "claim" | "late_release";
+  readonly kind: "claim" | "loss" | "late_release";
   readonly client: ClientIdentity;
   /** The claim or release happened between `at` and `latestAt`. */
   readonly at: number;

@@ -510,11 +510,12 @@ export class ClientRegistry implements ClientDirectory {
           startedAt: reportedAt - hold.heldMs,
         });
     }
-    for (const release of report.lateReleases) {
+    const { lateReleases, losses = [] } = report;
+    for (const release of [...losses, ...lateReleases]) {
       if (askedAt === undefined || release.database !== database) continue;
       for (const resource of release.resources)
         this.#setup.onReport(resource, release.fingerprint, {
-          kind: "late_release",
+          kind: losses.includes(release) ? "loss" : "late_release",
           ...source,
           startedAt: reportedAt - release.releasedMsAgo - release.heldMs,
           at: askedAt - release.releasedMsAgo,
