@@ -150,7 +150,8 @@ if (IS_SOAK)
       if (channel === ROLL_CALL_CHANNEL) polls += 1;
     });
     const startedAt = performance.now();
-    const { out } = await cli.run(["force-expire", "--search", "lock:many:*", "--include", "held", "--dry-run"]);
+    const search = ["--search", "lock:many:*", "--include", "held", "--expiry=any"];
+    const { out } = await cli.run(["force-expire", ...search, "--dry-run"]);
     expect(out).toContain("400 holds will be force-expired");
     // The loop adds at most one poll in 875 ms, however many locks there are.
     expect(polls).toBeLessThan(15 + (performance.now() - startedAt) / 875);
@@ -172,7 +173,9 @@ test.each(
     await client.call("ACL", "SETUSER", "ops", "reset", "on", ">secret", "&*", "+@all", ...rules);
   const env = { REDLOCK_NODES: cli.nodes.join(",").replaceAll("://", "://ops:secret@") };
   const single = ["lock:denied:1", "--holder", fingerprintOf(token), "--expiry=any", "--reason", "test", "--yes"];
-  const search = ["--search", "lock:denied:*", "--include", "held,possible", ...confirm(1)];
+  // Without scripts, the console cannot read an exact expiry, so it first asks to accept an active holder.
+  const accepting = what === "scripts" ? ["--expiry=any"] : [];
+  const search = ["--search", "lock:denied:*", "--include", "held,possible", ...accepting, ...confirm(1)];
   for (const words of what === "the key" ? [single] : [single, search]) {
     const { code, out, err } = await cli.run(["force-expire", ...words], env);
     expect(code).not.toBe(0);
