@@ -42,7 +42,8 @@ export const PROGRESS_WORLDS: readonly World[] = [
     lateStart: 400,
     story: ({ worker }) => void worker("hung").acquire(LOCK, HANGS),
     expected: [
-      { during: [405, 500], only: { library: "engine" }, issues: ["critical stuck"], status: "stuck" },
+      // Until the console has seen a renewal, the lock may be about to expire.
+      { during: [411, 500], only: { library: "engine" }, issues: ["critical stuck"], status: "stuck" },
       { during: [435, 500], only: { library: "unidentified" }, issues: ["warning stuck"], status: "suspect" },
     ],
   },

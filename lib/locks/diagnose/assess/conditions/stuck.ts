@@ -74,7 +74,11 @@ export function rateStuck(facts: LockFacts, found: DetectedConditions): Rating {
   const { previous, waiting, trace, hold } = facts;
   const isAbandoned = hasUnexplained(found, ...ABANDONED);
   const patienceMs = isAbandoned && !waiting?.count && !trace?.isBlocking ? CLEARS_LATE_MS : CLEARS_SOON_MS;
-  const mayBeRenewed = hold.renewals > 0 && facts.now < (hold.rhythm?.lateAt ?? Number.POSITIVE_INFINITY);
+  // Until its interval is known, a renewal is expected before the last third of the TTL.
+  const isOnTime = hold.rhythm?.everyMs
+    ? facts.now < hold.rhythm.lateAt
+    : 3 * measureTimeLeft(facts) > (hold.fullMs ?? 0);
+  const mayBeRenewed = hold.renewals > 0 && isOnTime;
   // The other holders of a shared lock keep extending its key.
   const clears = facts.purpose !== "shared" && (isAbandoned || !mayBeRenewed) && measureTimeLeft(facts) <= patienceMs;
   const wasCritical = hold.wasCritical || (previous?.status === "stuck" && previous.issue?.severity === "critical");
