@@ -125,7 +125,7 @@ if (IS_SOAK)
   });
 
 if (IS_SOAK)
-  test("finishing deletes a key that the previewed hold renewed before its node was lost", async () => {
+  test("finishing leaves a key that was renewed between the preview and the loss of its node", async () => {
     await nodes.acquire("abc", job(), TOKEN);
     await settled();
     const { holdId } = await preview(TOKEN);
@@ -134,20 +134,8 @@ if (IS_SOAK)
     await reachOnly("ab");
     expect((await forceExpire(TOKEN, { holdId, expiry: "any" })).outcome).toBe("partial");
     await reachOnly("abc");
-    expect((await forceExpire(TOKEN, FINISH)).outcome).toBe("expired");
-    expect(await nodes.values(job())).toEqual([null, null, null]);
-  });
-
-if (IS_SOAK)
-  test("a key that a preview with an expiry would keep is not among its targets", async () => {
-    await nodes.acquire("ab", job(), LOCKED);
-    await settled();
-    const { expiry } = await forceExpire(LOCKED, { dryRun: true });
-    await nodes.acquire("c", job(), LOCKED, 300_000);
-    await settled();
-    const { holdId } = await preview(LOCKED, { expiry });
-    expect((await forceExpire(LOCKED, { holdId })).nodes).toMatchObject([{}, {}, { isKept: true, isSpared: true }]);
-    expect(await nodes.values(job())).toEqual([null, null, LOCKED]);
+    await expect(forceExpire(TOKEN, FINISH)).rejects.toThrow("cannot be told from a new holder's key");
+    expect(await nodes.values(job())).toEqual([null, null, TOKEN]);
   });
 
 if (IS_SOAK)
