@@ -173,10 +173,14 @@ test.each(
     await client.call("ACL", "SETUSER", "ops", "reset", "on", ">secret", "&*", "+@all", ...rules);
   const env = { REDLOCK_NODES: cli.nodes.join(",").replaceAll("://", "://ops:secret@") };
   const single = ["lock:denied:1", "--holder", fingerprintOf(token), "--expiry=any", "--reason", "test", "--yes"];
-  // Without scripts, the console cannot read an exact expiry, so it first asks to accept an active holder.
-  const accepting = what === "scripts" ? ["--expiry=any"] : [];
-  const search = ["--search", "lock:denied:*", "--include", "held,possible", ...accepting, ...confirm(1)];
-  for (const words of what === "the key" ? [single] : [single, search]) {
+  const search = ["--search", "lock:denied:*", "--include", "held,possible"];
+  if (what === "scripts") {
+    // Without scripts, the console cannot read an exact expiry, so it first asks to accept an active holder.
+    search.push("--expiry=any");
+    const { out } = await cli.run(["force-expire", ...search, "--dry-run", "--json"], env);
+    search.push("--preview", JSON.parse(out).previewId);
+  }
+  for (const words of what === "the key" ? [single] : [single, [...search, ...confirm(1)]]) {
     const { code, out, err } = await cli.run(["force-expire", ...words], env);
     expect(code).not.toBe(0);
     expect(out + err).toMatch(/refused.*(NOPERM|permission|can't run)/i);

@@ -245,7 +245,9 @@ function classify(
   const { fingerprint } = holder;
   if (outcome === "none") return nodes.some(({ isRefused }) => isRefused) ? "refused" : "unchecked";
   if (latest?.holder?.fingerprint !== fingerprint) return "changed";
-  const isActive = activeHolder !== undefined || (expiry !== undefined && mayBeActive(expiry));
+  // A token of the engine needs no expiry. For another key, an unread one proves as little as none.
+  const isActive =
+    activeHolder !== undefined || ((expiry !== undefined || !latest.holder.client) && mayBeActive(expiry ?? "never"));
   return {
     target: {
       id,
