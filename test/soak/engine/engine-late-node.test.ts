@@ -11,7 +11,8 @@ async function acquireWithoutThirdNode() {
   await late.config("SET", "requirepass", "secret");
   const redlock = new Redlock(
     servers.map(({ url }) => url),
-    { nodeTimeoutMs: 2000 },
+    // The default guard's check would restore the key before any extension.
+    { nodeTimeoutMs: 2000, guard: { mode: "off" } },
   );
   onTestFinished(() => redlock.quit());
   const lock = await redlock.acquire(["leader"], 60_000);

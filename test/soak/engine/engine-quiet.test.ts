@@ -8,6 +8,8 @@ import { inventoryOver } from "../../support/locks/inventory-over";
 import { Rig } from "../../support/parity/rig";
 
 const PATIENT = { timeout: 10_000 };
+/** A holder's check is one script a second. This counts the calls inside it too. */
+const CHECK_COMMANDS = 8;
 
 /** Calls by command since the last reset, including those inside scripts and those that MONITOR hides. */
 async function countCalls(client: Redis): Promise<Record<string, number>> {
@@ -23,11 +25,15 @@ test.concurrent.for([
   { holdMs: 5000, quits: true },
   { holdMs: 27_000, quits: false },
 ])(
-  "one lock costs at most 40 commands until 30s after its release: %o",
+  "one lock costs at most 40 commands and its checks until 30s after its release: %o",
   { timeout: 90_000 },
   async ({ holdMs, quits }, { expect, onTestFinished }) => {
     const { port, client } = await new Rig("engine", "", onTestFinished).server();
     const given = new Redis({ port });
+    // The first use of a node also writes its marker, and loads the scripts.
+    const earlier = new Redlock([`redis://127.0.0.1:${port}`]);
+    await earlier.using(["first"], 60_000, () => sleep(1500));
+    await earlier.quit();
     await given.ping();
     await client.config("RESETSTAT");
     const redlock = new Redlock([given]);
@@ -40,7 +46,7 @@ test.concurrent.for([
     await sleep(2000);
     const calls = await countCalls(client);
     const total = Object.values(calls).reduce((sum, count) => sum + count);
-    expect(total, JSON.stringify(calls)).toBeLessThanOrEqual(40);
+    expect(total, JSON.stringify(calls)).toBeLessThanOrEqual(40 + CHECK_COMMANDS * Math.ceil(holdMs / 1000));
   },
 );
 

@@ -27,7 +27,8 @@ test.concurrent("an idle holder replies without resuming its probes, and records
   const listener = new Redis({ port });
   onTestFinished(() => listener.disconnect());
   const [redlock, closing] = ["idle", "closing"].map(
-    (clientName) => new Redlock([new Redis({ port })], { clientName }),
+    // With the default guard, a holder is never idle: it checks its keys.
+    (clientName) => new Redlock([new Redis({ port })], { clientName, guard: { mode: "off" } }),
   ) as [Redlock, Redlock];
   onTestFinished(() => redlock.quit());
   const { value, signal } = await redlock.acquire(["held"], 600_000);
