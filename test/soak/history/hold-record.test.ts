@@ -119,6 +119,8 @@ test.each([1, 5])(
   "the record agrees with the logs of three libraries on %d nodes, once, and after a crash",
   async (count) => {
     const { servers, start } = await setUp(count);
+    // A new server's grace period would count as a wait.
+    await hold(openEngine(servers, "first"), "first", 0);
     const consoles = [await start(), await start()] as const;
     await consoles[0].send("POST", "/api/v1/rules", { pattern: "job:*", kind: "locks" });
     for (const running of consoles)
