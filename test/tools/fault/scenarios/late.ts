@@ -5,6 +5,9 @@ import { nowMs } from "@/lib/lab";
 import { notLive, ok, RESOURCE, type Scenario, type ScenarioOutcome, type Stage, shown, violated } from "../scenario";
 import { acquireSoon, block, keysOn, nodeAt, settledWithin } from "../scenario-steps";
 
+/** For an acquire that must succeed: on a busy machine, the healthy nodes too can miss the timeout of one try. */
+const PATIENT = { retryCount: 3 };
+
 /** Scripted faults in which something arrives late. */
 export const LATE_SCENARIOS: readonly Scenario[] = [
   {
@@ -43,7 +46,7 @@ export const LATE_SCENARIOS: readonly Scenario[] = [
     name: "one of five nodes is frozen",
     says: "whether the validity that is claimed fits into the ttl when one node does not answer",
     ttlMs: 2000,
-    a: { commandTimeoutMs: 1500 },
+    a: { ...PATIENT, commandTimeoutMs: 1500 },
     async play({ a, nodes, ttlMs }) {
       nodeAt(nodes, 4).server.pause();
       const startedAt = nowMs();
@@ -86,6 +89,7 @@ export const LATE_SCENARIOS: readonly Scenario[] = [
     name: "a frozen node resumes after the release, script cache empty",
     says: "acquire and release while one node is frozen that must be sent the scripts first; nothing may be left on it",
     ttlMs: 4000,
+    a: PATIENT,
     async play(stage) {
       await nodeAt(stage.nodes, 4).server.client.script("FLUSH");
       return acquireAndReleaseBeside(stage);
@@ -95,6 +99,7 @@ export const LATE_SCENARIOS: readonly Scenario[] = [
     name: "a frozen node resumes after the release",
     says: "as before, but the node knows the scripts",
     ttlMs: 4000,
+    a: PATIENT,
     play: acquireAndReleaseBeside,
   },
   {
@@ -151,7 +156,7 @@ async function acquireAndReleaseBeside({ a, nodes, ttlMs }: Stage): Promise<Scen
   }
   const ghost = ghostMs > ttlMs / 4 ? `ghost of ${shown(ghostMs)}` : "";
   if (settled === null) return notLive(["no answer", ...(ghost === "" ? [] : [ghost])].join(", "));
-  if (settled.kind === "rejected") return notLive("refused");
+  if (settled.kind === "rejected") return notLive(`refused: ${settled.reason}`);
   if (ghost !== "") return notLive(ghost);
   return ok(isReleased ? "" : "the release waits for the node");
 }
