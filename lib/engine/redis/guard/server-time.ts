@@ -3,6 +3,9 @@ import type { TimeLimits } from "../connection/node-limits";
 /** How much faster than the local clock a server's clock may run: far more than the corrections of NTP. */
 const RATE = 0.001;
 
+/** After a step, how long a clock that was known exactly may take to be read exactly again, milliseconds. */
+const EXACT_AGAIN_WITHIN_MS = 10_000;
+
 /** When a command was sent and its reply arrived, monotonic milliseconds. */
 export interface Exchange {
   readonly sentAt: number;
@@ -31,6 +34,8 @@ export class ServerTime {
   #last: Exchange = { sentAt: 0, receivedAt: 0 };
   /** The last reading contradicted the bounds. */
   #wasMoved = false;
+  /** Until then, slow readings do not end the doubt: `Clocks` ignores them, and so has not seen the step. */
+  #awaitsExactUntil = Number.NEGATIVE_INFINITY;
   #steppedAt = Number.NEGATIVE_INFINITY;
   readonly #vagueMs: number;
   readonly #limits: Pick<TimeLimits, "voteMs">;
@@ -58,7 +63,8 @@ export class ServerTime {
    */
   get doubt(): "slow" | "moved" | null {
     const errorMs = this.offset?.errorMs ?? 0;
-    if (this.#wasMoved && errorMs > this.#vagueMs) return "moved";
+    const isUnsettled = this.#wasMoved || this.#last.receivedAt < this.#awaitsExactUntil;
+    if (isUnsettled && errorMs > this.#vagueMs) return "moved";
     return errorMs > Math.max(this.#vagueMs, this.#limits.voteMs) ? "slow" : null;
   }
 
@@ -79,10 +85,12 @@ export class ServerTime {
     const most = Math.min(seen.most, (this.#bounds?.most ?? Number.POSITIVE_INFINITY) + slackMs);
     // The tightest bounds are kept. When a reading contradicts them, the clock was set.
     this.#wasMoved = least > most;
-    const before = this.offset?.ms ?? 0;
+    const { ms: before = 0, errorMs = 0 } = this.offset ?? {};
     this.#bounds = least <= most ? { least, most } : seen;
     this.#last = exchange;
-    if (this.#wasMoved && Math.abs((this.offset?.ms ?? 0) - before) > this.#vagueMs) this.#steppedAt = receivedAt;
+    if (!this.#wasMoved || Math.abs((this.offset?.ms ?? 0) - before) <= this.#vagueMs) return;
+    this.#steppedAt = receivedAt;
+    if (errorMs <= this.#vagueMs) this.#awaitsExactUntil = receivedAt + EXACT_AGAIN_WITHIN_MS;
   }
 
   /**

@@ -203,6 +203,18 @@ describe("the latest time of execution", () => {
     expect(time.doubt).toBeNull();
   });
 
+  test("further slow answers do not end that doubt about a near node for ten seconds", () => {
+    const time = new ServerTime(250, { voteMs: 1000 });
+    const learnSlowly = (at: number) => time.learn(at + 11_300, { sentAt: at, receivedAt: at + 600 });
+    time.learn(1100, { sentAt: 100, receivedAt: 101 });
+    for (const at of [2000, 3000, 11_000]) {
+      learnSlowly(at);
+      expect(time.doubt).toBe("moved");
+    }
+    learnSlowly(12_000);
+    expect(time.doubt).toBeNull();
+  });
+
   test("is in doubt from a slow first answer until a quick one, and not where votes may be as slow", () => {
     const slow = { sentAt: 100, receivedAt: 1700 };
     const time = new ServerTime(250, { voteMs: 50 });
