@@ -104,13 +104,14 @@ export const LATE_SCENARIOS: readonly Scenario[] = [
   },
   {
     name: "three nodes freeze, the client gives up",
-    says: "a client asks frozen nodes, gives up after 1 s and goes away; when they wake its requests must leave nothing behind",
+    says: "a client asks frozen nodes, gives up after 1.5 s and goes away; when they wake its requests must leave nothing behind",
     ttlMs: 4000,
     async play({ a, b, nodes, ttlMs }) {
       for (const { server } of nodes.slice(0, 3)) server.pause();
       const acquiring = a.acquire(RESOURCE, ttlMs);
       acquiring.catch(() => {});
-      await pauseMs(1000);
+      // Longer than the engine's timeout, which grows to 1 s on a busy machine.
+      await pauseMs(1500);
       a.disconnect();
       await pauseMs(50);
       for (const { server } of nodes.slice(0, 3)) server.resume();
