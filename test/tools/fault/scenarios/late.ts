@@ -143,7 +143,8 @@ async function acquireAndReleaseBeside({ a, nodes, ttlMs }: Stage): Promise<Scen
   const frozen = nodes.slice(4);
   for (const { server } of frozen) server.pause();
   const acquiring = a.acquire(RESOURCE, ttlMs);
-  const settled = await settledWithin(acquiring, 1000);
+  // Enough for a second try after the engine's longest timeout.
+  const settled = await settledWithin(acquiring, 2500);
   const isReleased = settled?.kind !== "fulfilled" || (await settledWithin(settled.value.release(), 1000)) !== null;
   await pauseMs(200);
   for (const { server } of frozen) server.resume();
