@@ -10,7 +10,7 @@ export interface LinkedNodes {
   readonly setting: string;
   /** Runs a command on each of these nodes, as an application. */
   on<Reply>(names: string, run: (client: Redis, name: string) => Promise<Reply>): Promise<Reply[]>;
-  /** Sets the key where it is free, as a lock library does. */
+  /** Sets the key where it is free, as a lock library does whose requests reach all nodes in one millisecond. */
   acquire(names: string, key: string, value: string, ttlMs?: number): Promise<unknown>;
   /** The key's value on every node. */
   values(key: string): Promise<(string | null)[]>;
@@ -41,7 +41,12 @@ export async function startLinkedNodes(count: number): Promise<LinkedNodes> {
     names: all,
     setting: nodes.map(({ name, link }) => `${link.url}#${name}`).join(),
     on,
-    acquire: (names, key, value, ttlMs = 600_000) => on(names, (client) => client.set(key, value, "PX", ttlMs, "NX")),
+    acquire(names, key, value, ttlMs = 600_000) {
+      const time = Date.now() + ttlMs;
+      // The console takes a whole second for a fixed end, which a later hold may have too.
+      const end = (time + 2) % 1000 < 5 ? time + 5 : time;
+      return on(names, (client) => client.set(key, value, "PXAT", end, "NX"));
+    },
     values: (key) => on(all, (client) => client.get(key)),
     cut,
     restore: (names) => Promise.all(select(names).map(({ link }) => link.listen())),
