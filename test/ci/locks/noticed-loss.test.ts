@@ -21,3 +21,23 @@ test("a deleted lock is lost although its holder notices that itself, and a rele
   await expect.poll(() => readHolds("lock:a")).toMatchObject([{ end: "lost", lostBy: "deletion" }]);
   expect(await readHolds("lock:b")).toMatchObject([{ end: "released" }]);
 });
+
+test("a deleted lock is lost although its holder quits as soon as it notices", async () => {
+  const world = await AlertWorld.start();
+  const client = new Redlock(
+    world.servers.map(({ url }) => url),
+    PATIENT,
+  );
+  onTestFinished(() => client.quit());
+  const { signal } = await client.acquire(["lock:a"], 600_000, { label: "import" });
+  signal.addEventListener("abort", () => void client.quit());
+  const { call } = await world.startConsole();
+  const params = { id: "lock:a" };
+  // Only a report has the label, so the console has asked this client.
+  await expect.poll(() => call("GET /locks/{id}", { params })).toMatchObject({ holding: { label: "import" } });
+  const readHolds = async () => (await call("GET /locks/{id}/holds", { params })).holds;
+  await expect.poll(readHolds).toMatchObject([{ end: null }]);
+
+  await world.everywhere((redis) => redis.del("lock:a"));
+  await expect.poll(readHolds).toMatchObject([{ end: "lost", lostBy: "deletion" }]);
+});

@@ -1,3 +1,4 @@
+import { randomUUID } from "node:crypto";
 import type { LateRelease } from "@/lib/engine/core";
 import { inBackground } from "../background";
 import { hasAnswered } from "../connection/connection-reason";
@@ -8,6 +9,7 @@ import type { IdentityHost } from "./host";
 import type { ProcessClient } from "./process-client";
 import {
   type ClientRecord,
+  type ClientRequest,
   clientChannel,
   INDEX_KEY,
   parseRequest,
@@ -34,6 +36,9 @@ const LATE_RELEASE_KEPT_MS = 90_000;
 
 /** Every reply to the roll call repeats them. */
 const LATE_RELEASES_MAX = 100;
+
+/** Each command without a console has a reply channel of its own. */
+const CONSOLES_MAX = 8;
 
 type Release = Omit<LateRelease, "nodes">;
 
@@ -102,6 +107,9 @@ export class Presence {
   #runId: string | null = null;
   #unsubscribes: (() => void)[] = [];
   readonly #lateReleases: (Release & { readonly at: number })[] = [];
+  /** The `replyTo` of the consoles that asked last, oldest first. */
+  readonly #consoles = new Set<string>();
+  #hasUntoldLoss = false;
   #refusals = 0;
   #retryInTicks = 0;
   #hasEnded = false;
@@ -131,6 +139,16 @@ export class Presence {
   recordLateRelease(release: Release): void {
     const at = performance.now() - (release.releasedMsAgo ?? 0);
     if (this.#lateReleases.push({ ...release, at }) > LATE_RELEASES_MAX) this.#lateReleases.shift();
+    if (!release.isLoss || this.#hasUntoldLoss) return;
+    this.#hasUntoldLoss = true;
+    queueMicrotask(() => this.#tellLosses());
+  }
+
+  /** Reports without a request, since a holder that has lost its lock may exit before the next roll call. */
+  #tellLosses(): void {
+    if (!this.#hasUntoldLoss) return;
+    this.#hasUntoldLoss = false;
+    for (const replyTo of this.#consoles) this.#answer({ kind: "report", id: randomUUID(), replyTo });
   }
 
   listLateReleases(): (Release & { readonly releasedMsAgo: number })[] {
@@ -152,6 +170,7 @@ export class Presence {
   }
 
   async close(): Promise<void> {
+    this.#tellLosses();
     const siblings = this.#findSiblings();
     for (const sibling of siblings) sibling.#keepUntil(this.#expiresAt);
     const writing = siblings.length === 0 && this.#write(wallNow());
@@ -249,6 +268,15 @@ export class Presence {
   #receive(message: string, isRollCall: boolean): void {
     const request = parseRequest(message);
     if (request === null || (isRollCall && request.kind !== "report")) return;
+    if (request.replyTo !== undefined) {
+      this.#consoles.delete(request.replyTo);
+      const [oldest = ""] = this.#consoles.add(request.replyTo);
+      if (this.#consoles.size > CONSOLES_MAX) this.#consoles.delete(oldest);
+    }
+    this.#answer(request);
+  }
+
+  #answer(request: ClientRequest): void {
     const reply = this.#client.handle(request, this.host.server());
     if (reply !== null && request.replyTo !== undefined)
       void this.host.sendAside("PUBLISH", replyChannel(request.replyTo), JSON.stringify(reply));

@@ -467,8 +467,8 @@ export class ClientRegistry implements ClientDirectory {
    *
    * @param isPartial the report answers a request about one lock, so it updates the known holds and waits instead of
    * replacing them
-   * @param askedAt when the request was sent; undefined for a very late reply. Such a report cannot be dated, so it is
-   * not passed on.
+   * @param askedAt when the request was sent; undefined for a very late or unrequested report. That cannot be dated, so
+   * only its losses are passed on.
    */
   #noteReport(report: ClientReport, { database }: ClientNode, isPartial: boolean, askedAt?: number): void {
     // Channels are shared by all databases of a server.
@@ -512,13 +512,14 @@ export class ClientRegistry implements ClientDirectory {
     }
     const { lateReleases, losses = [] } = report;
     for (const release of [...losses, ...lateReleases]) {
-      if (askedAt === undefined || release.database !== database) continue;
+      const isLoss = losses.includes(release);
+      if ((askedAt === undefined && !isLoss) || release.database !== database) continue;
       for (const resource of release.resources)
         this.#setup.onReport(resource, release.fingerprint, {
-          kind: losses.includes(release) ? "loss" : "late_release",
+          kind: isLoss ? "loss" : "late_release",
           ...source,
           startedAt: reportedAt - release.releasedMsAgo - release.heldMs,
-          at: askedAt - release.releasedMsAgo,
+          at: (askedAt ?? reportedAt) - release.releasedMsAgo,
           latestAt: reportedAt - release.releasedMsAgo,
         });
     }
