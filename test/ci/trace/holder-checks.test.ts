@@ -3,6 +3,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { traceSchema } from "@/lib/contract";
 import { Redlock } from "@/lib/engine/redis";
+import { getCluster } from "@/lib/server";
 import { callApi, dataOf } from "../../support/console/api";
 import { apiConsole, PATIENT_MS } from "../../support/console/api-console";
 import { lockOnce, untilVoting } from "../../support/engine/default-guard";
@@ -36,6 +37,10 @@ describe.each(["a", "abc"])("on the nodes %s", (letters) => {
     const clients = [await connect(), await connect()];
     for (const name of letters) await api.server(name).restart();
     for (const client of clients) await untilVoting(client);
+    // Until the console has reconnected, its status may still be that of the old servers.
+    const readRunIds = async () => (await getCluster()).masters.map((master) => master.status().runId);
+    const infos = await Promise.all([...letters].map((name) => api.server(name).client.info("server")));
+    await expect.poll(readRunIds).toEqual(infos.map((info) => /run_id:(\w+)/.exec(info)?.[1]));
     await expect.poll(async () => (await api.cluster()).voting).toBe(letters.length);
     const tracing = trace("lock:payroll");
     for (let count = 0; count < 10; count += 1) {
