@@ -4,7 +4,7 @@ import type { AcquireCall } from "./acquire";
 import type { BreakerNode } from "./breaker";
 import { askRefusersAgain } from "./contest";
 import { announce, type Cancellation, type Engine } from "./engine";
-import { commonFence, recoverAfterWin } from "./fencing";
+import { commonFence, lacksFence, recoverAfterWin } from "./fencing";
 import { decideGrant, explainVotes, type Grant, type GrantRequest, mayBlockRival, voteIfFree } from "./grant";
 import { maxRequestTimeoutMs } from "./options";
 import { needsPendingVotes, Poll, quorumWaitMs, TIMEOUT, type VoteSoFar } from "./poll";
@@ -89,18 +89,26 @@ export class AcquirePoll extends GrantPoll<Decision> implements AcquireRequest {
   fence: number | null = null;
   /** See `LostAttempt`. */
   mayBlockRival = false;
+  readonly #reason: AcquireCall["reason"];
 
   constructor(engine: Engine, call: AcquireCall, proposal: FenceProposal | undefined) {
     super(engine, call);
     this.token = engine.identity?.token(call.settings.intent) ?? engine.random.token();
     this.cancellation = engine.cancellations.begin(this.token);
     this.proposal = proposal;
+    this.#reason = call.reason;
     this.queue = call.fairWaiter?.beginRound(this.token, this.cancellation);
     announce(engine, this.token, call.ttlMs);
   }
 
   override isCancelled(): boolean {
     return this.cancellation.isCancelled || super.isCancelled();
+  }
+
+  /** Giving a node its fence counters is quicker than waiting for another one, so that is tried first. */
+  protected override needsMoreVotes(votes: readonly VoteSoFar<MarkedVote>[]): boolean {
+    const isUntried = this.#reason === undefined || this.#reason === "wait";
+    return !(isUntried && votes.some(lacksFence)) && super.needsMoreVotes(votes);
   }
 
   protected send(node: BreakerNode, nodeIndex: number): Fault | null {

@@ -29,6 +29,8 @@ export interface AcquireCall {
    * timeouts are not shortened by `waitUntil`.
    */
   readonly retryMsMin?: number | undefined;
+  /** Why the previous attempt asked for this one, if it did. */
+  readonly reason?: Again["kind"] | undefined;
 }
 
 export interface WonAttempt {
@@ -54,7 +56,7 @@ export interface WonAttempt {
  * Why an attempt may be repeated without using up a retry. Times are monotonic.
  * - `interrupted`: a connection closed before its reply, or a request about fences stalled. The repeat gets the rest of
  *   the attempt's time. Nothing is resent: it has its own token, and follows the release of the old one.
- * - `fences`: nodes have just been given fence counters.
+ * - `fences`: nodes that lacked fence counters may have them now.
  * - `wait`: the restart guard grants the lock from `at` on.
  */
 export type Again =
@@ -109,8 +111,12 @@ function askForVotes(engine: Engine, call: AcquireCall): Promise<Attempt> {
     // Requests about fence counters keep their short timeouts, because an old reading is unsafe. If a stalled node made
     // one fail, a new acquire waits for that node.
     const isStalled = lacksCounters || result.ballots.some(({ vote }) => vote.kind === "timeout");
-    if (!isStalled || !engine.waitsForQuorum || clock.now() - startedAt < NODE_TIMEOUT_MS) return result;
-    return { ...result, again: result.again ?? { kind: "interrupted", until: startedAt + quorumWaitMs(call.ttlMs) } };
+    if (result.again !== undefined) return result;
+    if (isStalled && engine.waitsForQuorum && clock.now() - startedAt >= NODE_TIMEOUT_MS) {
+      return { ...result, again: { kind: "interrupted", until: startedAt + quorumWaitMs(call.ttlMs) } };
+    }
+    // Another client may have given the counters since the vote.
+    return lacksCounters && result.refusal === "quorum_unreachable" ? { ...result, again: { kind: "fences" } } : result;
   });
 }
 

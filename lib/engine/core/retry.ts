@@ -120,7 +120,8 @@ async function retry(engine: Engine, given: AcquireCall, place: Place, first: Lo
       place.waiter?.beginAttempt(clock.now());
       place.turns?.noteAttempt(clock.now());
       const waitUntil = (step.kind === "repeat" && step.waitUntil) || call.waitUntil;
-      result = await attempt(engine, { ...call, waitUntil });
+      const reason: AcquireCall["reason"] = step.kind === "repeat" ? last?.again?.kind : undefined;
+      result = await attempt(engine, { ...call, waitUntil, reason });
     }
     if (result?.kind === "won") {
       return { ...result, attempts: attempts + Number(step.kind === "turn"), queue: call.fairWaiter?.queueEntry };

@@ -802,17 +802,6 @@ export const READ_BOUNDED = script(`
 local value = redis.pcall('GET', KEYS[1])
 return type(value) == 'string' and #value <= tonumber(ARGV[1]) and value`);
 
-export const READ_FENCE = script(`
-${AUTO_MARKER_0}
-${CLOCK_1}
-${AUTO_GUARD_2}
-${GUARD_3}
-local guard = openGuard(KEYS, ARGV)
-local refusal = checkGuard(guard)
-if refusal then return refusal end
-local high = string.match(redis.call('GET', KEYS[1]) or '', '^(%d+)|%d+$')
-return withMarker(guard, high and tonumber(high) or -1)`);
-
 export const RECLAIM = script(`
 ${AUTO_MARKER_0}
 ${CLOCK_1}
@@ -888,6 +877,7 @@ local guard = openGuard(KEYS, ARGV)
 local refusal = checkGuard(guard)
 if refusal then return refusal end
 local value, high, floor = tonumber(ARGV[1]), readHighWater(KEYS[1])
+if not value then return withMarker(guard, high or -1) end
 if not high or guard.autoKey then writeHighWater(KEYS[1], math.max(value, high or 0), math.max(value, floor or 0)) end
 local marker = guard.autoKey and ARGV[2] ~= '' and parseMarker(redis.call('GET', guard.autoKey))
 if marker and marker.id == ARGV[2] then

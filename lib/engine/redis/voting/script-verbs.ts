@@ -20,7 +20,7 @@ import type { TimeLimits } from "../connection/node-limits";
 import { type GuardInput, type MarkedReply, mayBeAboutMarker } from "../guard/auto-guard";
 import { unguardedInput } from "../guard/node-guard";
 import type { Health } from "../health/health";
-import { ACQUIRE_QUEUED, GRANT_NEXT_WAITER, RAISE_FENCE, READ_FENCE, RESTORE_FENCE } from "../lua/scripts.generated";
+import { ACQUIRE_QUEUED, GRANT_NEXT_WAITER, RAISE_FENCE, RESTORE_FENCE } from "../lua/scripts.generated";
 import { FENCE_KEY, fenceKeys, queueKeys } from "../scripts/keys";
 import { runScript, type Script, type ScriptInput } from "../scripts/script";
 import { type AnyVote, VERB } from "../scripts/verbs";
@@ -159,7 +159,7 @@ export class ScriptVerbs {
   }
 
   async readFence(): Promise<FenceReading> {
-    const { judgement, marker } = await this.#run(READ_FENCE, fenceInput("", ""));
+    const { judgement, marker } = await this.#run(RESTORE_FENCE, fenceInput("", ""));
     if (judgement.kind === "code")
       return { kind: "high_water", fence: judgement.code < 0 ? null : judgement.code, marker };
     return judgement.kind === "missing" || judgement.kind === "refused" ? UNEXPECTED : judgement;

@@ -203,6 +203,26 @@ describe("a node that lost its fence counters", () => {
     expect(highWaters(rig)[0]).not.toBeNull();
   });
 
+  test.each([1, 2, 3])(
+    "grants the first call when another client gave them to %i nodes before its reading",
+    async (count) => {
+      const rig = makeRig(5);
+      at(rig, 3).stop();
+      at(rig, 4).stop();
+      for (const [index, link] of rig.links.slice(0, 3).entries()) {
+        const read = link.readFence.bind(link);
+        const give = () => at(rig, index).store.restoreFence({ fence: START });
+        link.readFence = async () => {
+          if (index < count) give();
+          const reading = await read();
+          give();
+          return reading;
+        };
+      }
+      expect(await fenceOf(rig)).toBeGreaterThan(START);
+    },
+  );
+
   test("raises no alarm on a first use, and one when a quorum lost them together", async () => {
     const rig = makeRig(3);
     const guesses: boolean[] = [];

@@ -56,6 +56,15 @@ describe("waiting for a quorum", () => {
     expect(clock.now() - startedAt).toBeCloseTo(50);
   });
 
+  test("a node that lacked fence counters is asked again, without a wait for hung ones", async () => {
+    const { engine, clock, servers } = createRig(5, { fencing: true });
+    for (const server of servers.slice(0, 2)) server.store.restoreFence({ fence: 0 });
+    for (const server of servers.slice(3)) server.hang();
+    clock.schedule(10, () => present(servers[2]).store.restoreFence({ fence: 0 }));
+    expect((await clock.until(engine.tryAcquire(["r"], 30_000))).kind).toBe("acquired");
+    expect(clock.now()).toBeLessThan(500);
+  });
+
   test("each request in a pause is sent once, and none after its attempt ended", async () => {
     const { engine, clock, links, pause } = createRig(1);
     pause(1000);

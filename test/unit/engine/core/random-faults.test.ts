@@ -27,7 +27,7 @@ describe(`random faults on virtual time (seed ${SEED})`, () => {
   });
 
   test.each([
-    ["plain", stepPlans, runs(40, 1500), 1],
+    ["plain", stepPlans, runs(300, 1500), 1],
     ["fair", fairStepPlans, runs(20, 1000), 0],
   ])(
     "leave the fences of %s locks unique and ordered, also where clocks that jump let two hold",
