@@ -155,8 +155,7 @@ export class ProcessClient {
     return outcomes.includes("requested") ? "requested" : (outcomes[0] ?? "not_held");
   }
 
-  /** A console of 0.14 proves overlaps only from reports that have `hasExactTimes`. */
-  #report(id: string, server: string, resource: string | undefined): ClientReport & { hasExactTimes: true } {
+  #report(id: string, server: string, resource: string | undefined): ClientReport {
     const engines = this.#listEngines();
     const holds = engines.flatMap((engine) => locate(engine.holds(), server, resource));
     const waits = engines.flatMap((engine) => locate(engine.waits(), server, resource));
@@ -205,7 +204,6 @@ export class ProcessClient {
       lateReleases: releases,
       losses,
       serverLists: truncate(listServers(engines, presences), SERVER_LISTS_SHARE, (list) => list),
-      hasExactTimes: true,
       holdCount: holds.length,
       waitCount: waits.length,
     };
