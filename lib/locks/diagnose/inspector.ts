@@ -1,5 +1,6 @@
 import {
   CONSOLE_CLIENT_NAME,
+  findValidUntil,
   type HoldRecord,
   type IsRetired,
   type Reading,
@@ -300,6 +301,7 @@ export class LockInspector {
       hold,
       hasHoldEnded,
       awaitsReclaim,
+      reclaimableUntil: awaitsReclaim && current !== undefined ? findValidUntil(current) : undefined,
       holds,
       restartDoubts,
       mayLackHolder: this.#parts.holds.table.mayLackHolder(resource, now),

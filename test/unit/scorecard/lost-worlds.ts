@@ -227,7 +227,11 @@ export const LOST_WORLDS: readonly World[] = [
       // The server's clock is slightly fast, and it reports the expiry.
       at(119.96, () => onNodes(ALL, (master) => master.delete(LOCK, "deletion")));
     },
-    expected: [{ during: [122, 128], issues: [], ends: ["unknown"] }],
+    // Beside silent nodes, the hold ends only after the time for a reclaim.
+    expected: [
+      { during: [122, 128], issues: [] },
+      { during: [125, 128], ends: ["unknown"] },
+    ],
   },
   {
     name: "a crash loop with waiters stays the critical issue when a split blocks its lock",

@@ -103,7 +103,8 @@ function findConditions(facts: LockFacts): Pick<Assessment, "conditions" | "reas
   });
   conditions.sort((a, b) => rank(a, facts) - rank(b, facts));
   const { until = NEVER, claimedUntil } = facts.lost ?? {};
-  return { conditions, reassessAt: Math.min(facts.now + dueInMs, until, claimedUntil ?? NEVER) };
+  const reassessAt = Math.min(facts.now + dueInMs, until, claimedUntil ?? NEVER, facts.reclaimableUntil ?? NEVER);
+  return { conditions, reassessAt };
 }
 
 /**

@@ -64,6 +64,8 @@ export interface LockFacts extends MissedKeyFacts {
   readonly hasHoldEnded?: boolean;
   /** The verdict is `possibly_held` only because the holder can still reclaim the keys that it has lost. */
   readonly awaitsReclaim?: boolean;
+  /** With `awaitsReclaim`: the end of the hold's validity, after which it cannot be reclaimed. */
+  readonly reclaimableUntil?: number | undefined;
   /** The tokens on a minority that may have lost their quorum in a restart. */
   readonly restartDoubts?: readonly RestartDoubt[] | undefined;
   /** The lock's holds that are in memory, oldest first. */
