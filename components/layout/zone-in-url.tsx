@@ -1,6 +1,6 @@
 "use client";
 
-import { parseAsStringLiteral, useQueryState } from "nuqs";
+import { useSearchParams } from "next/navigation";
 import { useEffect, useRef } from "react";
 import { useZone, zoneChoice } from "@/lib/web";
 
@@ -9,18 +9,20 @@ import { useZone, zoneChoice } from "@/lib/web";
  * differs between users. When a link or the back button changes the parameter, the setting follows.
  */
 export function ZoneInUrl() {
-  const [tz, setTz] = useQueryState("tz", parseAsStringLiteral(["utc"]));
+  // Not nuqs: it delays a change, and drops it if a navigation ends meanwhile.
+  const params = useSearchParams();
   const zone = useZone();
-  const seen = useRef<typeof tz>(null);
+  const seen = useRef(false);
   useEffect(() => {
-    const isNew = tz !== seen.current;
-    seen.current = tz;
-    if (isNew && tz !== null && tz !== zone) {
-      zoneChoice.set(tz);
-      return;
-    }
-    const wanted = zone === "utc" ? "utc" : null;
-    if (tz !== wanted) void setTz(wanted);
-  }, [tz, zone, setTz]);
+    const isUtc = params.get("tz") === "utc";
+    const isNew = isUtc && !seen.current;
+    seen.current = isUtc;
+    if (isUtc === (zone === "utc")) return;
+    if (isNew) return zoneChoice.set("utc");
+    const url = new URL(location.href);
+    if (isUtc) url.searchParams.delete("tz");
+    else url.searchParams.set("tz", "utc");
+    history.replaceState(null, "", url);
+  }, [params, zone]);
   return null;
 }

@@ -1,6 +1,5 @@
 import { act, screen, waitFor } from "@testing-library/react";
 import userEvent from "@testing-library/user-event";
-import { NuqsTestingAdapter, type OnUrlUpdateFunction } from "nuqs/adapters/testing";
 import { afterEach, describe, expect, it, vi } from "vitest";
 import { SettingsMenu } from "@/components/layout/settings-menu";
 import { ZoneInUrl } from "@/components/layout/zone-in-url";
@@ -19,18 +18,18 @@ const NOW = clusterOf().readAt;
 const AT = NOW - 180_500;
 
 async function open(searchParams = "") {
-  const onUrlUpdate = vi.fn<OnUrlUpdateFunction>();
+  history.replaceState(null, "", `/${searchParams}`);
   stubApi({ "GET /cluster": () => [clusterOf()] });
   show(
-    <NuqsTestingAdapter searchParams={searchParams} onUrlUpdate={onUrlUpdate} hasMemory>
+    <>
       <ZoneInUrl />
       <SettingsMenu />
       <ClockTime at={AT} />
       <TimeAgo at={AT} />
-    </NuqsTestingAdapter>,
+    </>,
   );
   await screen.findByText("3m ago");
-  return { onUrlUpdate, tz: () => onUrlUpdate.mock.lastCall?.[0].searchParams.get("tz") };
+  return { tz: () => new URLSearchParams(location.search).get("tz") };
 }
 
 async function choose(zone: string | RegExp) {
@@ -53,10 +52,9 @@ describe("the time zone", () => {
   });
 
   it("goes out of the URL with local time, which means another time elsewhere", async () => {
-    const { onUrlUpdate, tz } = await open("?tz=utc");
+    const { tz } = await open("?tz=utc");
     await choose(/^Local time/);
-    await waitFor(() => expect(onUrlUpdate).toHaveBeenCalled());
-    expect(tz()).toBeNull();
+    await waitFor(() => expect(tz()).toBeNull());
     expect(zoneChoice.get()).toBe("local");
   });
 
