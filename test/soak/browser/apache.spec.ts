@@ -16,7 +16,7 @@ let running: RunningConsole;
 
 test.beforeAll(async () => {
   redis = await startRedisServers(1);
-  running = await startConsole({ REDLOCK_NODES: String(redis.servers[0]?.url) });
+  running = await startConsole({ REDLOCK_NODES: String(redis.servers[0]?.url), REDLOCK_ALLOW_INSECURE: "1" });
 });
 
 test.afterAll(async () => {

@@ -116,6 +116,7 @@ test("pages, alerts, audit log and history survive the loss of the database, a c
     REDLOCK_DATABASE_URL: pgbouncer.url,
     REDLOCK_NODES: servers.map(({ url }, index) => `${url}#${"abc"[index]}`).join(","),
     REDLOCK_BASE_PATH: PATH,
+    REDLOCK_ALLOW_INSECURE: "1",
     REDLOCK_TRUSTED_PROXIES: "127.0.0.1",
     REDLOCK_ALERTS: JSON.stringify([
       { url: alertmanager.url, form: "alertmanager", causes: ["no_quorum"], afterMs: 0 },

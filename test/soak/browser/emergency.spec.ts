@@ -71,8 +71,9 @@ test("the dialog's emergency command releases a lock while PostgreSQL is down", 
 
   const { fingerprint } = (await (await page.request.get(`${api}/locks/orders%3A42`)).json()).data.holder;
   const holdId = /--hold (\S+)/.exec(command)?.[1];
+  const expiry = /--expiry (\S+)/.exec(command)?.[1];
   const bulk = await page.request.post(`${api}/locks/bulk/force-expire`, {
-    data: { items: [{ resource: "orders:42", fingerprint, holdId }], reason: "it's $dead" },
+    data: { items: [{ resource: "orders:42", fingerprint, holdId, expiry }], reason: "it's $dead" },
     headers: { origin: running.url },
   });
   expect(await bulk.json()).toMatchObject({ data: { items: [{ error: { details: { emergencyCommand: command } } }] } });
