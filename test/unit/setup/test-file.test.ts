@@ -17,7 +17,7 @@ test.each([
 });
 
 test("a spec file uses a browser", () => {
-  const file = findTestFile(ROOT, "test/soak/browser/nodes.spec.ts", ROOT);
+  const file = findTestFile(ROOT, "test/soak/browser/night.spec.ts", ROOT);
   expect(file).toMatchObject({ folder: "soak", usesBrowser: true });
 });
 
