@@ -41,6 +41,7 @@ abstract class GrantPoll<Result> extends Poll<MarkedVote, Result> implements Gra
   /** The votes that `grant` was decided on. */
   countedVotes: readonly VoteSoFar<MarkedVote>[] = this.votes;
   protected readonly engine: Engine;
+  readonly #reason: AcquireCall["reason"];
 
   constructor(engine: Engine, call: AcquireCall) {
     const { resources, ttlMs, settings, waitUntil, retryMsMin = Number.POSITIVE_INFINITY } = call;
@@ -51,6 +52,7 @@ abstract class GrantPoll<Result> extends Poll<MarkedVote, Result> implements Gra
       Math.min(quorumWaitMs(ttlMs), leftMs),
     );
     this.engine = engine;
+    this.#reason = call.reason;
     this.resources = resources;
     this.ttlMs = ttlMs;
     this.isFenced = settings.fencing;
@@ -71,7 +73,9 @@ abstract class GrantPoll<Result> extends Poll<MarkedVote, Result> implements Gra
     // A wait can be shorter once every node has answered.
     const freed = votes.map((vote) => (vote.kind === "pending" ? voteIfFree(undefined, 0) : vote));
     const isWaitNeedless = decideGrant(withoutPending, this) === "waiting" && decideGrant(freed, this) === "won";
-    return isWaitNeedless || needsPendingVotes(votes, this.quorum);
+    // Giving a node its fence counters is quicker than waiting for another node, so that is tried first.
+    const restoresFirst = (this.#reason === undefined || this.#reason === "wait") && votes.some(lacksFence);
+    return isWaitNeedless || (!restoresFirst && needsPendingVotes(votes, this.quorum));
   }
 
   protected override present(): readonly VoteSoFar<AcquireVote>[] {
@@ -89,26 +93,18 @@ export class AcquirePoll extends GrantPoll<Decision> implements AcquireRequest {
   fence: number | null = null;
   /** See `LostAttempt`. */
   mayBlockRival = false;
-  readonly #reason: AcquireCall["reason"];
 
   constructor(engine: Engine, call: AcquireCall, proposal: FenceProposal | undefined) {
     super(engine, call);
     this.token = engine.identity?.token(call.settings.intent) ?? engine.random.token();
     this.cancellation = engine.cancellations.begin(this.token);
     this.proposal = proposal;
-    this.#reason = call.reason;
     this.queue = call.fairWaiter?.beginRound(this.token, this.cancellation);
     announce(engine, this.token, call.ttlMs);
   }
 
   override isCancelled(): boolean {
     return this.cancellation.isCancelled || super.isCancelled();
-  }
-
-  /** Giving a node its fence counters is quicker than waiting for another one, so that is tried first. */
-  protected override needsMoreVotes(votes: readonly VoteSoFar<MarkedVote>[]): boolean {
-    const isUntried = this.#reason === undefined || this.#reason === "wait";
-    return !(isUntried && votes.some(lacksFence)) && super.needsMoreVotes(votes);
   }
 
   protected send(node: BreakerNode, nodeIndex: number): Fault | null {

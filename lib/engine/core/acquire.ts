@@ -56,12 +56,13 @@ export interface WonAttempt {
  * Why an attempt may be repeated without using up a retry. Times are monotonic.
  * - `interrupted`: a connection closed before its reply, or a request about fences stalled. The repeat gets the rest of
  *   the attempt's time. Nothing is resent: it has its own token, and follows the release of the old one.
- * - `fences`: nodes that lacked fence counters may have them now.
+ * - `fences`: nodes have just been given fence counters.
+ * - `lacked_fences`: this client could give none. Another one may have, or a node that was not awaited may return.
  * - `wait`: the restart guard grants the lock from `at` on.
  */
 export type Again =
   | { readonly kind: "interrupted"; readonly until: number }
-  | { readonly kind: "fences" }
+  | { readonly kind: "fences" | "lacked_fences" }
   | { readonly kind: "wait"; readonly at: number };
 
 export type LostAttempt = Counted<AcquireVote> & {
@@ -115,8 +116,9 @@ function askForVotes(engine: Engine, call: AcquireCall): Promise<Attempt> {
     if (isStalled && engine.waitsForQuorum && clock.now() - startedAt >= NODE_TIMEOUT_MS) {
       return { ...result, again: { kind: "interrupted", until: startedAt + quorumWaitMs(call.ttlMs) } };
     }
-    // Another client may have given the counters since the vote.
-    return lacksCounters && result.refusal === "quorum_unreachable" ? { ...result, again: { kind: "fences" } } : result;
+    const isFirst = call.reason !== "fences" && call.reason !== "lacked_fences";
+    const mayHelp = isFirst && lacksCounters && result.refusal === "quorum_unreachable";
+    return mayHelp ? { ...result, again: { kind: "lacked_fences" } } : result;
   });
 }
 

@@ -43,7 +43,7 @@ export class Repeats {
     const now = clock.now();
     const hadNewFences = this.#hasNewFences;
     this.#hasNewFences = again?.kind === "fences" && !hadNewFences;
-    if (this.#hasNewFences) return { at: now };
+    if (this.#hasNewFences || again?.kind === "lacked_fences") return { at: now };
     // Each node may have one stale connection.
     if (again?.kind === "interrupted" && refusal === "quorum_unreachable" && this.#inARow < nodes.length) {
       this.#inARow += 1;

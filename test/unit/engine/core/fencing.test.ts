@@ -223,6 +223,18 @@ describe("a node that lost its fence counters", () => {
     },
   );
 
+  test("grants the first call when only its second reading reaches a quorum", async () => {
+    const rig = makeRig(3);
+    for (const link of rig.links.slice(1)) {
+      const read = link.readFence.bind(link);
+      link.readFence = async () => {
+        link.readFence = read;
+        return { kind: "unreachable", reason: "starting" };
+      };
+    }
+    expect(await fenceOf(rig)).toBeGreaterThanOrEqual(START);
+  });
+
   test("raises no alarm on a first use, and one when a quorum lost them together", async () => {
     const rig = makeRig(3);
     const guesses: boolean[] = [];
