@@ -20,8 +20,12 @@ export function ZoneInUrl() {
     if (isUtc === (zone === "utc")) return;
     if (isNew) return zoneChoice.set("utc");
     const url = new URL(location.href);
-    if (isUtc) url.searchParams.delete("tz");
-    else url.searchParams.set("tz", "utc");
+    // `url.searchParams` would escape the readable names in the other parameters.
+    const others = url.search
+      .slice(1)
+      .split("&")
+      .filter((part) => part !== "" && !part.startsWith("tz="));
+    url.search = (isUtc ? others : [...others, "tz=utc"]).join("&");
     history.replaceState(null, "", url);
   }, [params, zone]);
   return null;
