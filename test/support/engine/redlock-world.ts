@@ -62,6 +62,8 @@ export class World {
   readonly #claims: Claim[] = [];
   readonly #violations: string[] = [];
   readonly #fenced: ClaimRecord[] = [];
+  /** When a loss left a quorum without counters, since other nodes had never got theirs. Only clocks order fences across it. */
+  readonly #quorumLosses: number[] = [];
 
   constructor(plan: WorldPlan) {
     this.#plan = plan;
@@ -186,7 +188,10 @@ export class World {
   }
 
   #fenceViolations(): readonly string[] {
-    return fenceViolations(this.#fenced).map(
+    const promised = fenceViolations(this.#fenced).filter(
+      ({ first, second }) => !this.#quorumLosses.some((at) => first.askedMs <= at && at <= second.atMs),
+    );
+    return promised.map(
       ({ first, second }) =>
         `${second.id} asked at ${second.askedMs} and has fence ${second.fence}, after ${first.id} had ${first.fence}`,
     );
@@ -207,8 +212,17 @@ export class World {
     const server = "node" in fault ? this.#servers[fault.node % this.#servers.length] : undefined;
     const client = "client" in fault ? this.#clients[fault.client % this.#clients.length] : undefined;
     const link = "node" in fault ? client?.links[fault.node % this.#servers.length] : undefined;
+    if (fault.kind === "lose" || fault.kind === "flush") {
+      const without = this.#servers.filter((each) => each === server || hasNoCounters(each));
+      if (without.length > this.#servers.length / 2) this.#quorumLosses.push(this.#clock.now());
+    }
     inflict(fault, { server, client, link }, (ms, heal) => void this.#clock.schedule(ms, heal));
   }
+}
+
+function hasNoCounters({ store }: SimulatedServer): boolean {
+  const reading = store.readFence();
+  return reading.kind === "high_water" && reading.fence === null;
 }
 
 /** For a virtual clock under Node: runs `next` after all pending promise reactions. */
