@@ -39,7 +39,7 @@ function findAlertMs(facts: LockFacts): number | null {
   return Math.round(until);
 }
 
-function isAlerting(facts: LockFacts): boolean {
+export function isAlerting(facts: LockFacts): boolean {
   const { issue } = assess(facts);
   return issue?.severity === "critical" && !issue.isUnconfirmed && ALERTING.includes(issue.kind);
 }

@@ -3,7 +3,7 @@ import { toEpoch, type ViewContext } from "../../observe/context";
 import { advise } from "../assess/advice";
 import { diagnose } from "../assess/diagnose";
 import type { Assessment, LockFacts } from "../assess/facts";
-import { findPendingAlert } from "../assess/pending-alert";
+import { findPendingAlert, isAlerting } from "../assess/pending-alert";
 import { countWaiting } from "../lock-state";
 import type { LockStore } from "../lock-store";
 import type { LockRow } from "../rows/row";
@@ -49,7 +49,11 @@ export class Issues {
         toEpoch: (at) => toEpoch(at, context),
         adviseLock: (lock, showsAddresses) => advise(...inspect(lock, showsAddresses)),
         diagnose: (lock) => diagnose(...inspect(lock)),
-        findPendingAlert: (lock) => findPendingAlert(...inspect(lock)),
+        findPendingAlert(lock) {
+          const [facts, assessment] = inspect(lock);
+          // The alert may have become due since the row was made.
+          return findPendingAlert(facts, assessment) ?? (isAlerting(facts) ? { inMs: 0 } : undefined);
+        },
         findLostVotes: (troubled, itemsMax) => describeLostVotes(troubled, store.rows.groups.list(), itemsMax),
         countWaiting: ({ resource, waiting, fingerprint, firstSeenAt, states, client }) =>
           countWaiting(
