@@ -2,7 +2,9 @@ import { expect, test } from "vitest";
 import { scoreFailovers } from "@/test/support/scorecard/random-failovers";
 import { runs } from "../../support/soak";
 
-const SEEDS = Array.from({ length: runs(20, 200) }, (_, index) => index + 1);
+/** A lost renewal, and an expiry just after the stop, are rare. */
+const RARE = [79, 123];
+const SEEDS = [...new Set([...Array.from({ length: runs(20, 200) }, (_, index) => index + 1), ...RARE])];
 
 test.for([
   { nodes: 1, library: "engine" },

@@ -29,7 +29,7 @@ export async function scoreFailovers(nodeCount: number, library: Library, seeds:
     const events = inventory.serverEvents.list();
     inventory.stop();
     if (events.length !== stops.length) errors.push(`seed ${seed}: ${events.length} events`);
-    for (const [index, stoppedAt] of stops.entries()) {
+    for (const [index, { stoppedAt, tokens }] of stops.entries()) {
       const holds = events[index]?.holds ?? [];
       for (const { fate = "lost", followedAfterMs } of holds) {
         counts[fate] += 1;
@@ -37,6 +37,8 @@ export async function scoreFailovers(nodeCount: number, library: Library, seeds:
       }
       for (const truth of simulation.truth) {
         const listed = holds.filter(({ fingerprint }) => fingerprint === fingerprintOf(truth.token));
+        // The event does not touch a hold that has no key on its nodes.
+        if (listed.length === 0 && !tokens.has(truth.token)) continue;
         const error = findError(truth, listed, stoppedAt, simulation.truth);
         if (error) errors.push(`seed ${seed}, event ${index}, ${truth.resource}: ${error}`);
       }
@@ -45,16 +47,22 @@ export async function scoreFailovers(nodeCount: number, library: Library, seeds:
   return { errors, counts };
 }
 
-/** @returns when the nodes stop, Unix time */
-function addFault(simulation: Simulation, between: Between, time: number): number {
+/** @returns when the nodes stop, Unix time, and the tokens that they will have then */
+function addFault(simulation: Simulation, between: Between, time: number) {
   const { at, onNodes, restartNodes } = simulation;
   const nodes = ["a", "abc", "abcde"][Math.floor(between(0, 2.99))] ?? "a";
   const comebacks = [{ isEmpty: true }, {}, { isFailover: true }, { isFailover: true }];
   const comeback = comebacks[Math.floor(between(0, 3.99))] ?? {};
   const [lag, downFor] = [between(0, 4), between(0.1, DOWN_MAX)];
   if (comeback.isFailover) at(time - lag, () => onNodes(nodes, (master) => master.cutReplication()));
-  at(time, () => restartNodes(nodes, comeback, downFor));
-  return simulation.trueTime() + 1000 * (time - simulation.now);
+  const tokens = new Set<string | null>();
+  at(time, () => {
+    onNodes(nodes, (master) => {
+      for (const { resource } of simulation.truth) tokens.add(master.getString(resource));
+    });
+    restartNodes(nodes, comeback, downFor);
+  });
+  return { stoppedAt: simulation.trueTime() + 1000 * (time - simulation.now), tokens };
 }
 
 function findError(truth: TrueHold, listed: readonly EventHold[], stoppedAt: number, all: readonly TrueHold[]) {

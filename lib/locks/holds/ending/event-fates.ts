@@ -20,6 +20,8 @@ const FOLLOW_MS_MIN = 2 * 60_000;
 const FOLLOW_MS_MAX = 24 * 3_600_000;
 /** The most holds of one event that are followed. The fates of the others are final after the search. */
 const FOLLOWED_MAX = 2000;
+/** A key that expires this soon after its node has stopped may do so before the outage is noticed. */
+const UNNOTICED_MS = 1000;
 
 type Fate = NonNullable<EventHold["fate"]>;
 
@@ -170,7 +172,10 @@ function wasOpen(hold: HoldState, { node, from, to, event, covers }: ServerDisru
   if (record.loss?.event === event) return true;
   if (record.firstSeenAt > to || covers?.(record.resource) === false) return false;
   // Its TTL ran out while its nodes could not be read, so its keys are no longer known.
-  if (!hold.isObserved) return record.seenAt >= from - TIMING_ERROR_MS;
+  if (!hold.isObserved) {
+    const lateMs = (record.expiresAt ?? Number.NEGATIVE_INFINITY) - from;
+    return record.seenAt >= from - TIMING_ERROR_MS || (lateMs >= 0 && lateMs < UNNOTICED_MS);
+  }
   const departure = (ending?.departures ?? departures).find((each) => each.node === node);
   const hasKey = keys.some((each) => each.node === node && each.key?.fingerprint === record.fingerprint);
   // The end shows neither a key nor a departure on a node that is down.
@@ -194,11 +199,18 @@ export function hasComeBack({ record, keys }: HoldState, earlier: readonly HoldS
   return hasToken && !record.isStartExact && earlier.some((each) => isOriginal(each.record));
 }
 
+/** Whether the hold ended at an earlier expiry that the node had after the disruption. */
+function hasLostRenewal({ record, ending }: HoldState, { node, from, to }: ServerDisruption): boolean {
+  const key = ending?.departures.find((each) => each.node === node);
+  return record.mayBeLostBy !== null && key?.shortenedTo != null && key.datedAt <= to && key.readAt >= from;
+}
+
 /** @param known a hold that was seen afterward stays kept, unless the event turns out to have shortened its TTL */
 function decideFate(hold: HoldState, disruptions: readonly ServerDisruption[], known: Fate | null): Fate | null {
   const { record, claims, finishedAt, ending, keys, quorum } = hold;
   const isLoss = disruptions.some(({ event }) => event === record.loss?.event);
-  if (known === "back" || (known === "kept" && !isLoss)) return known;
+  const mayBeKept = !isLoss && !disruptions.some((each) => hasLostRenewal(hold, each));
+  if (known === "back" || (known === "kept" && mayBeKept)) return known;
   if (isLasting(hold)) {
     const isRead = ({ node, to }: ServerDisruption): boolean =>
       keys.some((each) => each.node === node && each.silent === null && (each.key?.sentAt ?? to + 1) > to);
@@ -207,7 +219,7 @@ function decideFate(hold: HoldState, disruptions: readonly ServerDisruption[], k
   const wasRead = ({ node, to }: ServerDisruption): boolean =>
     ending?.departures.some((each) => each.node === node && each.readAt > to) === true;
   const elsewhere = ending?.departures.filter((key) => disruptions.every(({ node }) => node !== key.node)) ?? [];
-  if (!isLoss && (disruptions.every(wasRead) || elsewhere.length >= quorum)) return "kept";
+  if (mayBeKept && (disruptions.every(wasRead) || elsewhere.length >= quorum)) return "kept";
   // Unless the loss is proven, the key may have survived until a release that came before the node was read.
   const goneAt = isLoss ? Math.min(...disruptions.map(({ to }) => to)) : endOf(hold);
   const mayBeTaken = isLoss || record.mayBeLostBy !== null;
