@@ -172,6 +172,14 @@ test("a node is said to refuse writes only if it refuses a deletion", async () =
   expect(await release(node, key, untouched)).toEqual({ kind: "done" });
 });
 
+test("a node is said to refuse deletions if the user may run no scripts", async () => {
+  const own = await world.server();
+  await own.client.call("ACL", "SETUSER", "plain", "on", ">secret", "~*", "&*", "+@all", "-@scripting");
+  const node = world.master(own.url.replace("//", "//plain:secret@"));
+  await expect.poll(async () => describeWriteRefusal(await node.probe())).toMatch(/no permission to run scripts/);
+  expect(await release(node, await lock(own), untouched)).toMatchObject({ kind: "error" });
+});
+
 test("in a Redis Cluster, the key's shard guards it, and a redirect keeps it", async () => {
   const cluster = await startRedisCluster();
   onTestFinished(() => cluster.stop());

@@ -14,6 +14,7 @@ export function canAskForRights(version: string | null): boolean {
 /** The permissions of the user on one node. */
 export class Rights {
   #missing: string | null = null;
+  #lacksScripts = false;
   #fairGrants: readonly string[] = [];
   #probes = 0;
   #unavailable: readonly string[] = [];
@@ -33,6 +34,11 @@ export class Rights {
     return this.#missing;
   }
 
+  /** `missing`, if the user can run no script at all. */
+  get missingForScripts(): string | null {
+    return this.#lacksScripts ? this.#missing : null;
+  }
+
   /** What is missing for a fair lock, a sentence with the next step; null when nothing is known to be missing. */
   get missingForFair(): string | null {
     if (this.#fairGrants.length === 0) return null;
@@ -45,8 +51,9 @@ export class Rights {
 
   async check(send: Send): Promise<void> {
     if (this.#guard.isReadOnly) return;
-    const { missing, fairGrants, unavailable = [] } = await missingRights(send, this.#guard.isFull);
-    this.#unavailable = unavailable;
+    const { missing, fairGrants, unavailable } = await missingRights(send, this.#guard.isFull);
+    this.#lacksScripts = unavailable === undefined;
+    this.#unavailable = unavailable ?? [];
     this.#missing = missing;
     this.#fairGrants = fairGrants;
   }
@@ -58,6 +65,7 @@ export class Rights {
 }
 
 interface Missing {
+  /** Absent if the script did not run. */
   readonly unavailable?: readonly string[];
   readonly missing: string | null;
   readonly fairGrants: readonly string[];

@@ -275,7 +275,7 @@ export class Health {
       refusesGrants: grantRefusal(outlook) ?? this.#unsafePeriods.reason,
       refusesWrites: grantRefusal({ facts: this.#facts, denial: null }) !== null,
       isLoginRefused: isLoginRefused(outlook),
-      refusesDeletions: deletionRefusal(this.#facts) ?? undefined,
+      refusesDeletions: deletionRefusal(this.#facts) ?? this.#rights.missingForScripts ?? undefined,
       isBehindProxy: this.#proxy.isConfirmed,
       replica: readReplicaStatus(this.#facts),
       wrongServer: this.#locks?.isOpen ? findWrongServer(outlook) : null,
