@@ -2,6 +2,7 @@
 
 import { explainLosses, explainSuccession, type HoldRecord, toApiHold } from "@/lib/contract";
 import { suggestsData } from "@/lib/masters/layouts";
+import { listFormerHolders } from "../../holds/validity/validity";
 import type { LockFacts } from "./facts";
 import { none, type Plan, type Step } from "./plan";
 
@@ -61,7 +62,10 @@ function findRecentExpiry(facts: LockFacts): HoldRecord | undefined {
  * A loss or an expiry was observed, so it comes before the causes that a deletion only leaves room for.
  */
 export function adviseOnEndedHolds(facts: LockFacts): Plan {
-  const free = "No client holds the lock now.";
+  const free =
+    listFormerHolders(facts.holds, facts.now).length > 0
+      ? "No key with this name, but a former holder may still rely on the lock."
+      : "No client holds the lock now.";
   const newestFirst = listEndedHolds(facts)
     .map((hold) => toApiHold(hold, false))
     .toReversed();

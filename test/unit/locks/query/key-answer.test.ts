@@ -218,6 +218,14 @@ test("a recent expiry is the first cause of a second run, also after later relea
   expect((await ask("lock:report", 70)).advice.reason).toContain("If a job ran twice: a recent hold expired");
 });
 
+test("after a force-expire, the advice says that nobody holds the lock only once the old validity has ended", async () => {
+  const { ask, simulation } = await play(({ worker }) => worker("app").acquire("lock:report", { ttl: 60 }));
+  await ask("lock:report", 10);
+  simulation.forceExpire("lock:report");
+  expect((await ask("lock:report", 15)).advice.reason).toContain("a former holder may still rely on the lock");
+  expect((await ask("lock:report", 65)).advice.reason).toContain("No client holds the lock now");
+});
+
 test("the steps for python-redis-lock say which name to reset", async () => {
   const { ask } = await play((_, server) => server.set("lock:export", "q83vEjRWeJCrze8SNFZ4kKvN", NO_TTL), 5);
   expect((await ask("lock:export", 6)).advice.reason).toMatch(/reset\(\).*without the leading `lock:`/);
