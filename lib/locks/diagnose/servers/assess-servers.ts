@@ -26,6 +26,8 @@ import { isForeign, listServers } from "./replica-states";
 const ISSUE_AFTER_MS = 30_000;
 /** Most Sentinels learn of one failover within this time of each other. It also covers the rounding of their uptimes. */
 const SENTINELS_APART_MS = 5000;
+/** After SENTINEL RESET, a Sentinel finds the others again by their announcements, which come every two seconds. */
+const FIND_PEERS_MS = 5000;
 
 export const DEMOTION_DISCARDS = "Making it a replica discards its writes since the failover.";
 const RESTORE_SENTINELS = "Check them with SENTINEL CKQUORUM, and restore those that are down.";
@@ -60,7 +62,8 @@ export function assessServers(group: GroupReading, moment: Moment, before?: Asse
   if (awaitsFailover(group)) findings.push(describeNoFailover(group, candidates));
   const refusing = replicas.filter(({ refusedWrites }) => refusedWrites !== undefined);
   if (refusing.length > 0) findings.push(date(describeRefusedWrites(refusing, group.primary.address), "warning"));
-  if (group.primary.info !== null && sentinels && sentinels.reached < sentinels.needed)
+  const isSettled = group.sentinels?.some(({ roleSince }) => moment.now - roleSince > FIND_PEERS_MS);
+  if (group.primary.info !== null && isSettled && sentinels && sentinels.reached < sentinels.needed)
     findings.push(date(describeFewSentinels(group.primary.address, sentinels), "warning"));
   if (lacksReplica(group, replicas, candidates)) {
     const knownMs = candidates.length === 0 ? 0 : Math.min(...candidates.map(({ lagMs = 0 }) => lagMs));

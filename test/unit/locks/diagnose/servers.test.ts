@@ -273,6 +273,7 @@ const STATES: Record<string, [Partial<GroupReading>, servers: string[], findings
     [],
     ["few_sentinels"],
   ],
+  "the Sentinels were just reset": [{ sentinels: [{ ...counting(1, 1, 2), roleSince: NOW - 1000 }] }, [], []],
   "one Sentinel is cut off from the others": [{ sentinels: [counting(1, 3, 2), counting(2, 3, 2)] }, [], []],
   "the Sentinels do not list each other": [{ sentinels: [SENTINEL] }, [], []],
   "the primary is listed under a second address": [{ others: [otherPrimary({ run_id: "p" })] }, ["unrelated"], []],
