@@ -25,14 +25,20 @@ test("an idle engine is silent, forgets dropped instances, and checks the server
   );
   await sleep(30_000);
 
+  const startedAt = performance.now();
   for (const each of [client, holding]) await each.config("RESETSTAT");
   await client.call("CLIENT", "KILL", "TYPE", "normal");
   await sleep(2500);
-  for (const each of [client, holding])
-    expect(await each.info("commandstats")).not.toMatch(/cmdstat_(time|eval|ping|script|dbsize)/);
+  expect(await client.info("commandstats")).not.toMatch(/cmdstat_(time|eval|ping|script|dbsize)/);
+  // A holder only checks its keys, once a second.
+  const ofHolder = await holding.info("commandstats");
+  expect(ofHolder).not.toMatch(/cmdstat_(eval:|ping|script|dbsize)/);
+  const checks = Number(/cmdstat_evalsha:calls=(\d+)/.exec(ofHolder)?.[1]);
+  expect(checks).toBeLessThanOrEqual(1 + (performance.now() - startedAt) / 1000);
   expect(redlock.status()).toMatchObject([{ isVoting: true }]);
   // Only a holder reconnects by itself, since it must hear of a restart.
   await holding.call("CLIENT", "KILL", "TYPE", "normal");
+  await holding.config("RESETSTAT");
   await expect.poll(() => holding.info("commandstats")).toContain("cmdstat_eval");
   await lock.extend(120_000);
 
