@@ -34,7 +34,7 @@ export interface LockCommand {
   /** A script's ID and its first command on the key. One script of this engine has several roles. */
   readonly script: { readonly id: string; readonly hasTtl: boolean; readonly stores: boolean } | null;
   /** Its script read its own token in the key, and kept no count of entries. Only its reply tells what that meant. */
-  readonly findsOwnToken: boolean;
+  findsOwnToken: boolean;
   /** The key that it wrote, changed or was refused by. The model updates its end later. */
   readonly key: ReplayedHold | undefined;
   /** It stores a value whatever the key has, as SET without NX does. `replaced` is the key that was there. */
@@ -64,6 +64,8 @@ export class LockCommands {
   readonly #watchers = new Map<string, true>();
   /** By connection: the key that it last read, after a hold had expired. Other reads are not kept. */
   readonly #readKeys = new Map<string, ReplayedHold | undefined>();
+  /** The scripts that compared a key whose value is unknown, as one from before the trace in another database is. */
+  readonly #comparedUnknown: LockCommand[] = [];
   #hasExpired = false;
 
   add(command: InferredCommand): void {
@@ -96,7 +98,8 @@ export class LockCommands {
     const isOwn = tokens.length === 0 || tokens.some((each) => value?.includes(each) || each.includes(value ?? ""));
     const found = isDone && isChecked && !isPlainDelete && isOwn ? value : undefined;
     const own = (role === "attempt" || isBlind ? written?.value : undefined) ?? found;
-    this.list.push({
+    const isComparing = hasEffect(use, "compare") && !use.effects.some(({ entries }) => entries);
+    const added: LockCommand = {
       at,
       address,
       role,
@@ -109,8 +112,7 @@ export class LockCommands {
         hasTtl: use.script.hasTtl,
         stores: written !== undefined,
       },
-      findsOwnToken:
-        tokens.includes(value ?? "") && hasEffect(use, "compare") && !use.effects.some(({ entries }) => entries),
+      findsOwnToken: isComparing && tokens.includes(value ?? ""),
       key: isBlind ? after : (steps.findLast(({ kind }) => kind === "acquired" || kind === "refused")?.hold ?? held),
       isBlind,
       replaced: isBlind ? held : undefined,
@@ -118,7 +120,17 @@ export class LockCommands {
       followsRead: at - (this.#readAt.get(toHost(address)) ?? -READ_MS_MAX) < READ_MS_MAX,
       isByWorkers: isPlainDelete && isReleasedByWorker(use.key, value),
       row: this.list.length < ROWS_MAX ? { sent, effect } : null,
-    });
+    };
+    this.list.push(added);
+    if (!isComparing || held?.values.size !== 0 || tokens.length !== 1) return;
+    if (!isDone) this.#comparedUnknown.push(added);
+    else if (isChecked) this.#learnValue(held, tokens[0] ?? "");
+  }
+
+  /** A release or renewal has shown the key's value, so earlier scripts with that token had found their own. */
+  #learnValue(key: ReplayedHold, value: string): void {
+    for (const earlier of this.#comparedUnknown.splice(0))
+      if (earlier.key === key && earlier.values.includes(value)) earlier.findsOwnToken = true;
   }
 }
 

@@ -201,6 +201,7 @@ test.each([
   ["the DEL of a request that was silently let in proves no overlap", 20275615],
   ["a slow node's attempt from before the trace does not shift the later ones of its token", 20277755],
   ["a script can find its own token in the millisecond of the key's expiry", 20266033],
+  ["a script finds its own token in a key from before the trace, in another database", 20273977],
   ["so can one that only reads, on several nodes", 20265108],
   ["an attempt that no node refused was not refused, although its client asks too few", 20260196],
   ["a slow node's command that was left without its attempt is no refusal", 20263431],
