@@ -61,7 +61,9 @@ test("a planned failover is a gap for as long as two masters grant the lock", { 
   const [one, other] = [stale, moved].map((client, at) => new Redlock([client], { clientName: `worker-${at}` }));
   onTestFinished(async () => void (await Promise.allSettled([one?.quit(), other?.quit()])));
   const untilProven = (name: string) =>
-    expect.poll(async () => (await readHolds(name, from)).holds[0]?.provenFrom, PATIENT).toBeTruthy();
+    expect
+      .poll(async () => (await readHolds(name, from)).holds.some(({ provenFrom }) => provenFrom), PATIENT)
+      .toBe(true);
   await other?.acquire(["job:new-first"], 60_000);
   await untilProven("job:new-first");
   const unseen = await Promise.all(DOUBLE_HELD.map((name) => one?.acquire([name], 60_000)));
