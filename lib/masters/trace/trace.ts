@@ -207,8 +207,7 @@ export async function trace(
     );
   const followed = traffic.list();
   const answer = await master.read(followed.map(({ resource }) => resource));
-  const needsNames = followed.length > 0 && !request.signal.aborted;
-  const names = needsNames ? [...(await listNames()), ...(await earlyNames)] : [];
+  const names = followed.length > 0 ? [...(await listNames()), ...(await earlyNames)] : [];
   if (names.includes("refused"))
     notes.push("Client names are missing: CLIENT LIST failed. It needs the ACL permission +client|list.");
   else if (names.includes(null)) notes.push("Client names may be missing: CLIENT LIST got no answer.");

@@ -8,7 +8,7 @@ import { readSettings } from "@/lib/config";
 import { holdListSchema, refusedKeysSchema, resourceIdOf, TRACE_BYTES_MAX, traceSchema } from "@/lib/contract";
 import { keyFromBytes } from "@/lib/engine/core";
 import { Redlock as Engine } from "@/lib/engine/package";
-import { createMasters, type MasterNode } from "@/lib/masters";
+import { createMasters, type MasterNode, type TraceProgress } from "@/lib/masters";
 import { openSingleCluster } from "@/lib/server";
 import { Traffic } from "@/lib/trace/effect/traffic";
 import { callApi, dataOf, errorOf } from "../../support/console/api";
@@ -240,6 +240,33 @@ test("a stall just before MONITOR does not move the commands back in time", asyn
   const [stream] = answer.keys[0]?.seen.streams ?? [];
   assert(stream?.commands.list[0]);
   expect(stream.commands.list[0].at + stream.offsetMs).toBeGreaterThan(sentAt - 100);
+});
+
+test("a trace that is stopped names a connection that opened just before MONITOR", async () => {
+  const [master] = createMasters([api.server("a").url]) as [MasterNode];
+  onTestFinished(() => master.close());
+  await until(() => master.status().isVoting, "the connection");
+  const stop = new AbortController();
+  let client: Redis | undefined;
+  let readProgress: (() => TraceProgress) | undefined;
+  const trace = master.trace({
+    reading: { resource: "job", type: "none", value: null, remainingMs: null, elements: null },
+    durationMs: 30_000,
+    maxBytes: TRACE_BYTES_MAX,
+    signal: stop.signal,
+    async whenReady() {
+      client = connect("newcomer");
+      await client.ping();
+    },
+    onStart(read) {
+      readProgress = read;
+    },
+  });
+  await until(isMonitoring, "MONITOR to start");
+  await client?.set("job", TOKEN, "PX", 60_000, "NX");
+  await until(() => readProgress?.().commands.length === 1, "the command");
+  stop.abort();
+  expect(await trace).toMatchObject({ endedBy: "cancelled", keys: [{ clients: [{ name: "newcomer" }] }] });
 });
 
 test("refuses a second trace, and ends with its request", async () => {
