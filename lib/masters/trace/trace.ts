@@ -1,4 +1,4 @@
-import type { Connection } from "@/lib/engine/redis/node-api";
+import { type Connection, withinLimit } from "@/lib/engine/redis/node-api";
 import type { CallReader, CommandRow, KeyTraceSummary, KeyUser, LockCommands } from "@/lib/trace/effect";
 import { CONNECTION_NAME, type DatabaseCommands, OtherDatabases, type OtherTraffic, Traffic } from "@/lib/trace/effect";
 import type { KeyReading, Master } from "../master";
@@ -207,7 +207,12 @@ export async function trace(
     );
   const followed = traffic.list();
   const answer = await master.read(followed.map(({ resource }) => resource));
-  const names = followed.length > 0 ? [...(await listNames()), ...(await earlyNames)] : [];
+  // Whoever has stopped the trace should not wait for a server that hangs.
+  const listLateNames = async (): ReturnType<typeof listNames> => {
+    const listed = await (request.signal.aborted ? withinLimit(listNames(), master.limits.readMs) : listNames());
+    return Array.isArray(listed) ? listed : [null];
+  };
+  const names = followed.length > 0 ? [...(await listLateNames()), ...(await earlyNames)] : [];
   if (names.includes("refused"))
     notes.push("Client names are missing: CLIENT LIST failed. It needs the ACL permission +client|list.");
   else if (names.includes(null)) notes.push("Client names may be missing: CLIENT LIST got no answer.");

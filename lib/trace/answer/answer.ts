@@ -57,7 +57,7 @@ function listDetails({ join, totals }: TraceFacts): string[] {
     inferred.length > 0 &&
       `The join is inferred from host, thread and time for ${inferred.join(", ")}, whose values repeat or differ by node.`,
     totals?.reading === null
-      ? "The key could not be read again. Roles refer to the start of the trace."
+      ? "The key could not be read again, so the roles may be wrong."
       : hasChangedHands &&
         totals?.reading.type !== "none" &&
         "The holder changed during the trace. Roles refer to its end.",

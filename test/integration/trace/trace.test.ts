@@ -14,7 +14,7 @@ import { Traffic } from "@/lib/trace/effect/traffic";
 import { callApi, dataOf, errorOf } from "../../support/console/api";
 import { apiConsole, FINGERPRINT, TOKEN } from "../../support/console/api-console";
 import { traceDuring as endAfter } from "../../support/locks/trace-during";
-import { startRedisServers } from "../../support/servers/redis-server";
+import { startRedisServers, type TestServer } from "../../support/servers/redis-server";
 import { until } from "../../support/until";
 
 // The package does not export its types; the compat entry has the same interface.
@@ -267,6 +267,25 @@ test("a trace that is stopped names a connection that opened just before MONITOR
   await until(() => readProgress?.().commands.length === 1, "the command");
   stop.abort();
   expect(await trace).toMatchObject({ endedBy: "cancelled", keys: [{ clients: [{ name: "newcomer" }] }] });
+});
+
+test("a trace that is stopped says that names may be missing if the server hangs", async () => {
+  const { servers, stop: stopServers } = await startRedisServers(1);
+  const [{ url, client }] = servers as [TestServer];
+  const [master] = createMasters([url]) as [MasterNode];
+  onTestFinished(() => master.close().then(stopServers));
+  await until(() => master.status().isVoting, "the connection");
+  const stop = new AbortController();
+  const trace = master.trace({
+    reading: { resource: "job", type: "none", value: null, remainingMs: null, elements: null },
+    durationMs: 30_000,
+    maxBytes: TRACE_BYTES_MAX,
+    signal: stop.signal,
+  });
+  await until(async () => String(await client.client("LIST")).includes("flags=O"), "MONITOR to start");
+  await client.call("CLIENT", "PAUSE", "60000");
+  stop.abort();
+  expect(await trace).toMatchObject({ endedBy: "cancelled", notes: [expect.stringContaining("names may be missing")] });
 });
 
 test("refuses a second trace, and ends with its request", async () => {
