@@ -112,6 +112,8 @@ export interface MasterStatus extends Omit<NodeStatus, "node"> {
   readonly isLoginRefused?: boolean;
   /** Why the server refuses even a script that only deletes, with the next step. In a Redis Cluster, see `shards`. */
   readonly refusesDeletions?: string | undefined;
+  /** Why a script cannot run DEL, although it may still overwrite a key. With the next step. */
+  readonly refusesDel?: string | undefined;
   /** The cause and next step if the address is a Sentinel's, or Sentinel names a replica. No client can lock through it. */
   readonly wrongServer?: string | null;
   /** The endpoint closes the connection on commands without a key, as twemproxy does. */

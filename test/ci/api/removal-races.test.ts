@@ -235,3 +235,25 @@ test("a preview says that a node refuses writes and why, in a console and in a d
   expect(await outcomeOf(forceExpire({ holdId: previewed.holdId }))).toBe("partial");
   expect(await Promise.all([a, b, c].map(({ client }) => client.get(KEY)))).toEqual([VALUE, VALUE, null]);
 });
+
+test.each([
+  ["-@scripting", "+@scripting", "grant +eval"],
+  ["-del", "+del", "grant +del"],
+])("with %s, a preview predicts the refusal, and the next one after %s does not", async (denial, grant, advice) => {
+  const commands = await makeCommandLine();
+  onTestFinished(() => commands.remove());
+  const [{ client, url }] = commands.servers as [TestServer];
+  await client.set(KEY, VALUE, "EX", 600);
+  await client.acl("SETUSER", "plain", "on", ">secret", "~*", "&*", "+@all", denial);
+  const { preview, forceExpire } = await openConsole([url.replace("//", "//plain:secret@")]);
+  const readNode = async () => (await preview()).nodes[0];
+  await expect.poll(readNode).toMatchObject({ isRefused: true, reason: expect.stringContaining(advice) });
+
+  await client.acl("SETUSER", "plain", grant);
+  // A probe from before the grant may be under way.
+  await preview();
+  const previewed = await preview();
+  expect(previewed.nodes).toMatchObject([{ result: "deleted" }]);
+  expect(await outcomeOf(forceExpire({ holdId: previewed.holdId }))).toBe("expired");
+  expect(await client.get(KEY)).toBeNull();
+});

@@ -177,7 +177,15 @@ test("a node is said to refuse deletions if the user may run no scripts", async 
   await own.client.call("ACL", "SETUSER", "plain", "on", ">secret", "~*", "&*", "+@all", "-@scripting");
   const node = world.master(own.url.replace("//", "//plain:secret@"));
   await expect.poll(async () => describeWriteRefusal(await node.probe())).toMatch(/no permission to run scripts/);
-  expect(await release(node, await lock(own), untouched)).toMatchObject({ kind: "error" });
+  const key = await lock(own);
+  expect(await release(node, key, untouched)).toMatchObject({ kind: "error" });
+
+  await own.client.call("ACL", "SETUSER", "plain", "+eval");
+  // A probe may be under way.
+  await node.probe();
+  expect(describeWriteRefusal(await node.probe())).toBeNull();
+  await own.client.call("ACL", "SETUSER", "plain", "+evalsha", "+script|load");
+  expect(await release(node, key, untouched)).toEqual({ kind: "done" });
 });
 
 test("in a Redis Cluster, the key's shard guards it, and a redirect keeps it", async () => {

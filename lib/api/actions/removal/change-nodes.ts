@@ -1,6 +1,7 @@
 // Step 3 of a removal: applies the change on each node, except on replicas.
 
 import { AppError } from "@/lib/contract";
+import type { MasterStatus } from "@/lib/engine/redis";
 import { type ChangeAnswer, describeWriteRefusal, findShard } from "@/lib/masters";
 import type { ActionContext } from "../context";
 import type { NodeResult } from "./answer";
@@ -72,7 +73,7 @@ export async function changeNodes(
         result =
           refuseOnReplica(node) ??
           spareKey(target, node, expected) ??
-          (isDryRun ? predictRefusal(node, resource, expected) : await changeNode(context, target, node, change));
+          (await (isDryRun ? predictRefusal(node, resource, expected) : changeNode(context, target, node, change)));
       }
       // A revoke keeps the TTL.
       if (result.result === "revoked") return { ...result, remainingMs: expected.remainingMs };
@@ -153,8 +154,16 @@ function refuseOnReplica({ master }: TargetNode): NodeResult | null {
 }
 
 /** An action tries all the same, since the node may accept writes again by then. */
-function predictRefusal({ master, hasTarget }: TargetNode, resource: string, expected: NodeResult): NodeResult {
-  const reason = hasTarget ? describeWriteRefusal(master.status(), resource) : null;
+async function predictRefusal(
+  { master, hasTarget }: TargetNode,
+  resource: string,
+  expected: NodeResult,
+): Promise<NodeResult> {
+  const describe = (status: MasterStatus): string | null =>
+    describeWriteRefusal(status, resource) ?? (expected.result === "deleted" ? (status.refusesDel ?? null) : null);
+  if (!hasTarget || describe(master.status()) === null) return expected;
+  // The operator may just have removed the cause.
+  const reason = describe(await master.probe());
   return reason === null ? expected : { ...expected, result: "unreachable", reason, isRefused: true };
 }
 

@@ -39,6 +39,13 @@ export class Rights {
     return this.#lacksScripts ? this.#missing : null;
   }
 
+  /** Why a script cannot run DEL, with the next step. A vote needs DEL only with the full guard. */
+  get missingForDel(): string | null {
+    return this.#unavailable.includes("del")
+      ? "a script cannot run DEL: grant +del, or remove its rename-command"
+      : null;
+  }
+
   /** What is missing for a fair lock, a sentence with the next step; null when nothing is known to be missing. */
   get missingForFair(): string | null {
     if (this.#fairGrants.length === 0) return null;
@@ -52,15 +59,18 @@ export class Rights {
   async check(send: Send): Promise<void> {
     if (this.#guard.isReadOnly) return;
     const { missing, fairGrants, unavailable } = await missingRights(send, this.#guard.isFull);
-    this.#lacksScripts = unavailable === undefined;
+    // EVAL may be permitted where EVALSHA is not, and some removals need no more.
+    this.#lacksScripts = missing !== null && !unavailable && (await send("EVAL", "return 1", 0)).kind === "error";
     this.#unavailable = unavailable ?? [];
     this.#missing = missing;
     this.#fairGrants = fairGrants;
   }
 
-  async checkSometimes(send: Send): Promise<void> {
+  /** @param isRoutine if not, a preview of a removal may be asking whether the rights have been granted since */
+  async checkSometimes(send: Send, isRoutine: boolean): Promise<void> {
     this.#probes += 1;
-    if (this.#probes % PROBES_PER_CHECK === 0) await this.check(send);
+    const isAsked = !isRoutine && (this.missingForScripts ?? this.missingForDel) !== null;
+    if (isAsked || this.#probes % PROBES_PER_CHECK === 0) await this.check(send);
   }
 }
 

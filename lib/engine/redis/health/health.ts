@@ -276,6 +276,7 @@ export class Health {
       refusesWrites: grantRefusal({ facts: this.#facts, denial: null }) !== null,
       isLoginRefused: isLoginRefused(outlook),
       refusesDeletions: deletionRefusal(this.#facts) ?? this.#rights.missingForScripts ?? undefined,
+      refusesDel: this.#rights.missingForDel ?? undefined,
       isBehindProxy: this.#proxy.isConfirmed,
       replica: readReplicaStatus(this.#facts),
       wrongServer: this.#locks?.isOpen ? findWrongServer(outlook) : null,
@@ -345,8 +346,9 @@ export class Health {
     return this.#rights.check(send);
   }
 
-  #checkRights(send: Send, isOpen = true): Promise<void> {
-    return this.#isSetupDue && isOpen && !this.#proxy.isActive ? this.#setUp(send) : this.#rights.checkSometimes(send);
+  #checkRights(send: Send, isOpen = true, isRoutine = true): Promise<void> {
+    if (this.#isSetupDue && isOpen && !this.#proxy.isActive) return this.#setUp(send);
+    return this.#rights.checkSometimes(send, isRoutine);
   }
 
   #listWarnings(): readonly NodeWarning[] {
@@ -385,7 +387,7 @@ export class Health {
     const [figures] = await Promise.all([reading, time, this.#readAutoMarker(sendAllowed)]);
     this.#learn(figures, sentAt, noteInfo);
     this.#figures.learn(this.#facts, figures);
-    await this.#checkRights(send, reads.isOpen);
+    await this.#checkRights(send, reads.isOpen, isRoutine);
     if (!isRoutine || this.#unsafePeriods.cause !== null || this.guard.isCheckDue()) await this.#checkMarker(reads);
     this.review();
   }
