@@ -9,7 +9,7 @@ import { callApi, dataOf } from "../../support/console/api";
 import { startConsoleForTest } from "../../support/console/api-console";
 import { type CommandLine, makeCommandLine } from "../../support/console/command-line";
 import { startRedisServers, type TestServer } from "../../support/servers/redis-server";
-import { startReplicated } from "../../support/servers/replicated";
+import { startBehindSentinels, startReplicated } from "../../support/servers/replicated";
 
 let cli: CommandLine;
 beforeAll(async () => {
@@ -78,4 +78,16 @@ test("a failover keeps its recorded time after the console restarts", async () =
   const { servers } = await dataOf(callApi("locks/export"), lockDetailSchema);
   expect(servers?.findings).toMatchObject([{ kind: "failover", since: at }]);
   expect((await cli.run(["nodes"], env)).out).toMatch(/Failover \d.* ago/);
+});
+
+test("a master that too few Sentinels name is not called unavailable", async () => {
+  const { sentinels, url } = await startBehindSentinels();
+  await Promise.all(sentinels.slice(1).map((sentinel) => sentinel.stop()));
+  const env = { REDLOCK_NODES: `${url}#a` };
+  const doubt = "The console cannot find a master through Sentinel, and does not know whether applications can lock.";
+  expect((await cli.run(["nodes"], env)).out).toContain(doubt);
+  await startConsoleForTest((settings) => Object.assign(settings, env));
+  await expect
+    .poll(async () => clusterStatus(await readCluster()))
+    .toMatchObject({ title: "Possible outage", meaning: doubt });
 });

@@ -367,10 +367,14 @@ export function isLockedOut(cluster: Cluster): boolean {
   return canLose < 0 && cluster.nodes.filter((node) => node.isLoginRefused && !node.isCopy).length >= -canLose;
 }
 
-/** Why a missing quorum may be no outage: a refused login, or the nodes could be one primary and its replicas. */
+/** Why a missing quorum may be no outage: a refused login, a server that was never found, or nodes that could be replicas. */
 export function describeOutageDoubt(cluster: Cluster): string | undefined {
   if (isLockedOut(cluster)) return "The console cannot log in, and does not know whether applications can lock.";
-  if (cluster.embedded || assessAvailability(cluster).canLose >= 0) return undefined;
+  const { canLose } = assessAvailability(cluster);
+  if (cluster.embedded || canLose >= 0) return undefined;
+  // Until its Sentinels agree on a master, a node has their name for it as its address.
+  if (cluster.nodes.filter(({ address, sentinelName }) => address === sentinelName).length >= -canLose)
+    return "The console cannot find a master through Sentinel, and does not know whether applications can lock.";
   const unknown = cluster.nodes.filter(({ role, state }) => role === null && state === "down");
   const [primary, ...others] = cluster.nodes.filter((node) => !unknown.includes(node) && node.replicaOf === undefined);
   if (unknown.length === 0 || others.length > 0 || !(primary?.voting || primary?.openToOthers)) return undefined;
